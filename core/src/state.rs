@@ -18,7 +18,7 @@ use crate::client::capabilities::CapabilityTable;
 use crate::client::dictionary::Dictionary;
 use crate::client::index::ClientIndex;
 use crate::client::{
-    CONSOLE, Client, ClientKey, ExemptionScope, PORTAL, SharedPolicy, UserExemption, built_in,
+    CONSOLE, Client, ClientKey, ExemptionScope, PORTAL, SharedPolicy, UserExemption,
 };
 use crate::command::Transactions;
 use crate::command::{Applied, Command, Entry, Moment, Refusal};
@@ -491,7 +491,7 @@ impl State {
 
     /// The client with this id.
     pub fn client(&self, id: ClientId) -> Option<&Client> {
-        let own = || built_in(id).filter(|_| self.rules().has_sessions);
+        let own = || self.unedited_client(id).filter(|_| self.rules().has_sessions);
         self.clients.get(&id).or_else(own).map(Arc::as_ref)
     }
 

@@ -27,7 +27,7 @@ use crate::login::unfinished::UnfinishedLogins;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
-use crate::user::activation::Activations;
+use crate::user::activation::{Activation, Activations};
 use crate::user::device::{Device, Oath, Totp};
 use crate::user::enrolment::Enrolments;
 use crate::user::{Block, Bypass, User};
@@ -289,7 +289,9 @@ impl State {
         *help_calls = OrdMap::default();
         // Letters cannot be sent again so easily, and their deadline is a date.
         let letters = activations.iter().filter(|it| it.campaign.is_some());
-        *activations = Activations::from_records(letters.copied().collect());
+        *activations = Activations::from_records(
+            letters.map(|it| Activation { requests: None, ..*it }).collect(),
+        );
         *enrolments = Enrolments::default();
         *unfinished = UnfinishedLogins::default();
         *burst_answers = BurstAnswers::default();

@@ -19,6 +19,7 @@ use watchword_core::limits::URL_BYTES_MAX;
 use watchword_core::node::{Nodes, is_same_site};
 use watchword_core::settings::{Kind, Setting, Settings, SettingsChange, Value, table};
 use watchword_core::state::State;
+use watchword_core::user::first_method::parse_networks;
 use watchword_core::user::naming::realm::Realm;
 
 use super::certificate::parse_digests;
@@ -124,6 +125,21 @@ fn check_passkey_origins(settings: &Settings, changes: &SettingValues) -> Result
         None => Some("passkeys require a public URL with a hostname; set app.url first".to_owned()),
     };
     flaw.map_or(Ok(()), |flaw| Err(invalid("passkey.origins", format!("passkey.origins: {flaw}"))))
+}
+
+fn check_enrolment_networks(changes: &SettingValues) -> Result<(), AdminError> {
+    for (key, value) in changes {
+        if let ("enrolment.networks", Some(Value::Text(networks))) = (&**key, value)
+            && let Err(item) = parse_networks(networks)
+        {
+            let reason = format!(
+                "{key}: invalid IP address or range {item:?}; use a format such as 192.0.2.0/24, \
+                 and separate items with commas"
+            );
+            return Err(invalid(key, reason));
+        }
+    }
+    Ok(())
 }
 
 /// Refuses a preferred site at which no node could lead: most likely its name is mistyped.
@@ -348,6 +364,7 @@ impl Admin {
             return Ok(None);
         }
         check_passkey_origins(settings, &changes)?;
+        check_enrolment_networks(&changes)?;
         for (key, value) in &changes {
             let Ok(row) = Setting::find(key) else { continue };
             state.check_setting_level(row)?;

@@ -59,6 +59,7 @@ pub(crate) struct LoginContext<'a> {
     pub(crate) compares_blindly: bool,
     /// The rule of the feature level.
     pub(crate) has_smart_lockout: bool,
+    pub(crate) guards_first_method: bool,
     /// Which time steps are valid.
     pub(crate) drift_rule: DriftRule,
     /// Whether denied second factors are remembered. Those of a method that is being tried are not.
@@ -168,6 +169,7 @@ impl<'a> UserLookup<'a> {
             is_budget_spent,
             compares_blindly: state.compares_blindly(id),
             has_smart_lockout: state.rules().has_smart_lockout,
+            guards_first_method: state.rules().guards_first_method,
             drift_rule: state.drift_rule(),
             marks_inputs: state.marks_inputs() && !matches!(request.asker, Asker::Trial(_)),
             denied_inputs: state.denied_inputs(id).cloned(),

@@ -14,7 +14,9 @@ use crate::error_page::FailedRequest;
 use crate::form::csrf;
 use crate::page::{BrandingCache, Page, PageResult};
 use crate::static_file::StaticFile;
-use crate::step::{new_password, passkey_first, pending, remembered_browser, session, sign_out};
+use crate::step::{
+    invitation, new_password, passkey_first, pending, remembered_browser, session, sign_out,
+};
 use crate::visitor::Visitor;
 use crate::{error_page, form, static_file};
 
@@ -107,6 +109,7 @@ impl Site {
             .route("/sign-in/password", get(new_password::ask).post(new_password::change))
             .route("/sign-in/passkey", post(passkey_first::answer))
             .route("/sign-in/passkey/question", get(passkey_first::question))
+            .route("/sign-in/request-invitation", post(invitation::request))
             .route("/sign-in/remember", get(remembered_browser::remember))
             .route("/sign-out", post(sign_out::sign_out))
             .route("/error/{status}", get(error_page::of_port))

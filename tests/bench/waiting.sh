@@ -53,6 +53,7 @@ on 1 settings set app.seconds "$seconds" > "$dir/settings.log"
 "$watchword" bench users --count "$phones" --kind hotp --prefix waiting > "$dir/waiting.csv"
 awk -F, -v OFS=, -v hash="\"$cheap_hash\"" '{ print $1, (NR == 1 ? "password_hash" : hash) }' "$dir/waiting.csv" > "$dir/import.csv"
 on 1 user import "$dir/import.csv" > "$dir/import.log" 2>&1
+on 1 settings set invitation.needs_password 0 > /dev/null
 # The generator never logs one line's user in twice at once.
 awk '{ print } NR > 1 { print; print }' "$dir/waiting.csv" > "$dir/thrice.csv"
 

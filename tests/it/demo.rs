@@ -100,6 +100,27 @@ fn run_as_printed(line: &str, passcodes: &Path) -> Outcome {
 }
 
 #[test]
+fn new_user_enrols_with_the_password_and_the_invitation_that_the_demo_prints() {
+    let demo = Demo::start(&["--nodes", "1"]);
+    let (password, code) = demo
+        .greets_with("Enrol in the portal as frank: password")
+        .split_once(", invitation code ")
+        .expect("a code");
+    let portal = format!("{}/MultiFactorAuth", demo.greets_with("User portal"));
+    let cookies = demo.temporary.path().join("cookies");
+    let send = |page: &str, form: &str| {
+        let mut curl = Command::new("curl");
+        curl.args(["--silent", "--location", "--header", "Sec-Fetch-Site: same-origin"]);
+        curl.arg("--cookie").arg(&cookies).arg("--cookie-jar").arg(&cookies);
+        run(curl.args(["--data", form, &format!("{portal}/{page}")]), "").stdout
+    };
+    let page = send("sign-in", &format!("username=frank&password={password}"));
+    assert!(page.contains("Enter your invitation code"), "{page}");
+    let page = send("sign-in/next", &format!("answer={code}"));
+    assert!(page.contains("Choose a method"), "{page}");
+}
+
+#[test]
 fn alice_and_bob_log_in_by_the_lines_that_the_demo_prints() {
     let demo = Demo::start(&[]);
     for (user, make) in [("alice", "--totp"), ("bob", "--hotp")] {

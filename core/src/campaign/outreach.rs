@@ -156,10 +156,15 @@ impl State {
         self.portal_obstacle(self.user(id)?)
     }
 
-    /// The seed of the invitation that `user` has at `now`, if it may be the one of a campaign or a reminder.
+    /// The seed of the invitation that `user` has at `now`, if an email may be able to repeat its code.
     pub fn invitation_seed(&self, user: UserId, now: Timestamp) -> Option<CodeSeed> {
         let invitation = self.activations.of_user(user, now)?;
-        invitation.campaign.map(|code| code.seed).or_else(|| Some(self.reminder(user)?.seed))
+        let requested = invitation.requests.map(|requests| requests.seed);
+        invitation
+            .campaign
+            .map(|code| code.seed)
+            .or(requested)
+            .or_else(|| Some(self.reminder(user)?.seed))
     }
 
     /// Whether the latest letter of `campaign` to `user` still works at `now`.

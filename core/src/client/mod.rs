@@ -600,14 +600,27 @@ pub const PORTAL_NAME: &str = "portal";
 /// The end of 9999. An exemption that lasts until then has no end.
 pub const FOR_EVER: Timestamp = Timestamp(253_402_300_799_000);
 
-/// [`PORTAL`] before anybody has edited it. Somebody who has no method yet gets in with the password, to
-/// add the first one.
-pub(crate) static PORTAL_CLIENT: LazyLock<Arc<Client>> = LazyLock::new(|| {
-    let console = Client::clone(&CONSOLE_CLIENT);
-    let exemptions = Exemptions { unenrolled_until: Some(FOR_EVER), ..Exemptions::default() };
-    let policy = ClientPolicy { exemptions, ..console.policy };
-    Arc::new(Client { name: PORTAL_NAME.into(), policy, ..console })
+/// [`PORTAL`] before anybody has edited it.
+static PORTAL_CLIENT: LazyLock<Arc<Client>> = LazyLock::new(|| {
+    Arc::new(Client { name: PORTAL_NAME.into(), ..Client::clone(&CONSOLE_CLIENT) })
 });
+
+/// The same in the releases up to 1.1, where the password was enough to add a first method.
+static OPEN_PORTAL_CLIENT: LazyLock<Arc<Client>> = LazyLock::new(|| {
+    let mut portal = Client::clone(&PORTAL_CLIENT);
+    portal.policy.exemptions.unenrolled_until = Some(FOR_EVER);
+    Arc::new(portal)
+});
+
+impl State {
+    /// [`built_in`], with the defaults of the enabled feature level.
+    pub fn unedited_client(&self, id: ClientId) -> Option<&'static Arc<Client>> {
+        if id == PORTAL && !self.rules().guards_first_method {
+            return Some(&OPEN_PORTAL_CLIENT);
+        }
+        built_in(id)
+    }
+}
 
 /// The clients that every cluster has, before anybody has edited them.
 pub fn built_in(id: ClientId) -> Option<&'static Arc<Client>> {

@@ -15,6 +15,7 @@ mod access {
     pub(super) mod add_key;
     pub(super) mod end_access;
     pub(super) mod end_lapsed_grants;
+    pub(super) mod end_other_sessions;
     pub(super) mod end_sessions;
     pub(super) mod forget_browsers;
     pub(super) mod grant_roles;
@@ -266,6 +267,7 @@ mod user {
     pub(super) mod remove_note;
     pub(super) mod renew_password;
     pub(super) mod renew_pin;
+    pub(super) mod request_invitation;
     pub(super) mod restore_user;
     pub(super) mod start_reminders;
     pub(super) mod unblock_user;
@@ -375,6 +377,7 @@ commands! {
     audited {
         access::add_key::AddKey => Traced,
         access::end_access::EndAccess => Traced,
+        access::end_other_sessions::EndOtherSessions => NoEffect,
         access::end_sessions::EndSessions => NoEffect,
         access::forget_browsers::ForgetBrowsers => Traced,
         access::grant_roles::GrantRoles => Traced,
@@ -551,6 +554,7 @@ commands! {
         sync::sync_people::SyncPeople,
         user::choose_password::ChoosePassword,
         user::claim_reminder::ClaimReminder,
+        user::request_invitation::RequestInvitation,
         user::dispute_change::DisputeChange,
         user::note_activity::NoteActivity,
         user::note_notified::NoteNotified,

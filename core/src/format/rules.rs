@@ -265,6 +265,10 @@ rules! {
         remembers_applied_files,
 
         // Enrolment.
+        /// By default, a first method needs the password and an invitation. Users can request one.
+        guards_first_method,
+        /// A user who has lost a phone can end all sessions but the current one.
+        ends_other_sessions,
 
         // Gateways and protocols.
         /// LDAP binds that wait for an answer share it, also without a window. The upgrade moves the LDAP

@@ -260,8 +260,9 @@ impl<'a> Situation<'a> {
         });
         let exemptions = state.exemptions_for(self.client, policy, user);
         let exempts = |reason| policy::exempts(Some(&exemptions), user, now, reason);
-        let is_unenrolled =
-            exempts(Exemption::Unenrolled) && !policy::has_portal_code(state, asker, id, now);
+        let is_unenrolled = (exempts(Exemption::Unenrolled)
+            || state.is_enrolment_network(asker, user, place))
+            && !policy::has_portal_code(state, asker, id, now);
         [
             is_remembered.then_some(Waiver::Remembered),
             browser.copied().map(Waiver::Browser),

@@ -173,6 +173,7 @@ impl Situation<'_> {
             }
             Acceptance::Exempt(Exemption::Unenrolled) => {
                 policy::exempts(Some(&exemptions()), user, now, Exemption::Unenrolled)
+                    || state.is_enrolment_network(asker, user, self.origin.place())
                     || Mutant::OutliveExemption.is_active()
             }
             Acceptance::OldServer => {

@@ -144,18 +144,6 @@ pub(crate) fn has_portal_code(state: &State, asker: Asker, user: UserId, now: Ti
         || (asker == Asker::Client(PORTAL) && state.access_pass(user, now).is_some())
 }
 
-/// Whether the password alone lets `user` add a first method in the portal. It never does for an
-/// administrator.
-pub(crate) fn password_enrols(state: &State, user: UserId) -> bool {
-    let now = state.time();
-    let is_exempt = state.client(PORTAL).zip(state.user(user)).is_some_and(|(portal, user)| {
-        exempts(Some(&portal.policy.exemptions), user, now, Exemption::Unenrolled)
-    });
-    is_exempt
-        && state.grants(user).is_empty()
-        && !has_portal_code(state, Asker::Client(PORTAL), user, now)
-}
-
 /// Returns the user's address, if the client has signed the request that contains it.
 pub fn place(remote: &str, is_signed: bool) -> Option<&str> {
     is_signed.then_some(remote)

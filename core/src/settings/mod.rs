@@ -145,8 +145,9 @@ integer_settings! {
     recovery_verify_caller, "recovery.verify_caller", 0, 0, 1,
         "Whether administrators must verify the caller, or get a second administrator's \
          approval, before they give an enrolled user a new way to sign in (1 or 0).";
-    invitation_needs_password, "invitation.needs_password", 0, 0, 1,
-        "Whether invitation codes work only together with the password, in the portal (1 or 0).";
+    invitation_needs_password, "invitation.needs_password", 0, 2, 2,
+        "Whether invitation codes work only together with the password, in the portal: 2 unless \
+         the user has no password, 1 always, 0 never.";
     console_idle_minutes, "console.idle_minutes", 0, 15, 1_440,
         "Idle timeout for console sessions, in minutes. Set to 0 to disable.";
     inactive_days, "user.inactive_days", 0, 0, 3_650,
@@ -330,6 +331,12 @@ const TEXTS: &[Setting] = &[
         kind: Kind::Text { default: "" },
         doc: "Former public URL that keeps working for the passkeys, phones and applications that \
          were set up with it. Clear it when they have moved, and before you give up its hostname.",
+    },
+    Setting {
+        key: "enrolment.networks",
+        kind: Kind::Text { default: "" },
+        doc: "Comma-separated IP addresses and ranges from which users can enrol their first method \
+         with their password alone, such as 10.20.0.0/16. Elsewhere, they need an invitation.",
     },
     Setting {
         key: "passkey.origins",
@@ -733,6 +740,11 @@ impl Settings {
     /// Further addresses of our pages, at which passkeys work, separated by commas.
     pub fn passkey_origins(&self) -> Arc<str> {
         self.text("passkey.origins")
+    }
+
+    /// The networks from which the password alone enrols a first method. May be empty.
+    pub fn enrolment_networks(&self) -> Arc<str> {
+        self.text("enrolment.networks")
     }
 
     /// The site whose nodes lead if they can, as an administrator has typed it. Empty: none.

@@ -3,8 +3,9 @@
 //! Only the user gets the code itself; the state keeps a digest. A code adds one method, within the
 //! time that [`State::invitation_ms`] allows.
 //!
-//! The portal wants the password with the code, but the app does not. So a code that lies in a mailbox
-//! for weeks is only for the portal, unless that is a dead end for its user.
+//! The portal wants the password with the code, but the app does not. So the app takes only the code of a
+//! user who has no password. If an administrator lets it take others, too, a code that lies in a mailbox
+//! for weeks is still only for the portal, unless that is a dead end for its user.
 
 use std::ops::RangeInclusive;
 
@@ -17,6 +18,7 @@ use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::{DAY_MS, Timestamp};
 use crate::user::User;
+use crate::user::first_method::InvitationRequests;
 use crate::user::method_kind::MethodKind;
 use crate::user::reminder::Reminder;
 
@@ -42,6 +44,8 @@ pub struct Activation {
     pub campaign: Option<CampaignCode>,
     /// Whether it lets a guest choose a local password.
     pub chooses_password: bool,
+    /// The emails with it that its user has requested in the portal.
+    pub requests: Option<InvitationRequests>,
 }
 
 impl Activation {
@@ -56,6 +60,7 @@ impl Activation {
             portal_only_from: None,
             campaign: None,
             chooses_password: false,
+            requests: None,
         }
     }
 
@@ -240,19 +245,31 @@ impl State {
         }
     }
 
-    /// Whether the settings let no app take the code of an invitation.
-    pub fn invites_only_to_portal(&self) -> bool {
-        self.settings.invitation_needs_password() == 1
+    /// Whether no app takes the code of an invitation of `user`, because it needs the password, too.
+    pub fn invites_only_to_portal(&self, user: &User) -> bool {
+        match self.settings.invitation_needs_password() {
+            0 => false,
+            1 => true,
+            _ => self.rules().guards_first_method && self.has_password(user),
+        }
+    }
+
+    /// Whether `user` has a password, here or in a directory.
+    pub fn has_password(&self, user: &User) -> bool {
+        user.password.is_some()
+            || self.own_source(user) != Source::Local
+            || self.portal_sources(user).iter().any(|source| *source != Source::Local)
     }
 
     /// Whether only the portal takes `invitation` at `now`. The setting also covers codes from before it.
     pub fn is_portal_only(&self, invitation: &Activation, now: Timestamp) -> bool {
-        self.invites_only_to_portal() || invitation.needs_password(now)
+        invitation.needs_password(now)
+            || self.user(invitation.user).is_some_and(|user| self.invites_only_to_portal(user))
     }
 
     /// Why `user` could use an invitation neither in the portal nor in the app.
     pub fn invitation_dead_end(&self, user: &User) -> Option<&'static str> {
-        if self.invites_only_to_portal() { self.portal_obstacle(user) } else { None }
+        if self.invites_only_to_portal(user) { self.portal_obstacle(user) } else { None }
     }
 
     /// The old phone that ends when `user` adds a method in the portal: the invitation that replaces it

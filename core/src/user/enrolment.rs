@@ -10,7 +10,6 @@ use std::sync::Arc;
 use crate::id::{AccessId, DeviceId, EnrolmentId, UserId};
 use crate::limits::{ENROLMENTS_MAX, USER_ENROLMENTS_MAX};
 use crate::login::attempt::Asker;
-use crate::login::policy;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -200,7 +199,7 @@ impl State {
         let session = self.accesses.get(enrolment.session).filter(|one| one.is_open(self.time))?;
         // The password may not be enough any more: the user may have been invited since.
         if session.shown.is_none()
-            && !policy::password_enrols(self, enrolment.user)
+            && !self.password_enrols(enrolment.user, session)
             && !self.old_server_enrols(session)
         {
             return None;

@@ -12,6 +12,7 @@ pub mod device;
 pub mod device_ids;
 pub mod enrolment;
 mod erasure;
+pub mod first_method;
 pub mod import;
 pub mod method_kind;
 pub mod name;

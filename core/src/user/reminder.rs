@@ -98,7 +98,7 @@ impl State {
         let is_near = |expires: &Timestamp| expires.ms_since(due.max(now)) < DAY_MS / 4;
         let due = expires.filter(is_near).map_or(due, |expires| expires.max(due));
         // A link to the app needs no password. So a reminder may repeat one, but never makes one.
-        let repeats = !self.invites_only_to_portal()
+        let repeats = !self.invites_only_to_portal(user)
             && open.is_some_and(|it| it.portal_only_from.is_none() && it.expires > due);
         (repeats || self.can_use_portal(id)).then_some(due)
     }
@@ -141,8 +141,9 @@ impl State {
     /// lost the right. If they only paused, a phone that is lost years later would have a new code mailed.
     pub(crate) fn revoke_reminders_of(&mut self, id: UserId) {
         let invitation = self.activations.of_user(id, self.time).copied();
-        if let Some(code) =
-            invitation.filter(|it| it.campaign.is_some() && !self.gets_campaign_code(id))
+        if let Some(code) = invitation
+            && (code.campaign.is_some() || code.requests.is_some())
+            && !self.gets_campaign_code(id)
         {
             self.activations.forget(&code.digest);
         }

@@ -10,7 +10,6 @@ use crate::command::{Countable, Refusal, check_count};
 use crate::id::{AccessId, DeviceId, UserId};
 use crate::limits::{ENROLMENT_MS, SECOND_FACTOR_MS, USER_DEVICES_MAX};
 use crate::login::attempt::Acceptance;
-use crate::login::policy;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
@@ -190,7 +189,7 @@ impl State {
         let access = self.own_access(user, session);
         access.filter(|access| access.web.is_none()).is_some_and(|access| {
             let is_new = self.time.ms_since(access.since) < ENROLMENT_MS;
-            let enrols = || policy::password_enrols(self, user) || self.old_server_enrols(access);
+            let enrols = || self.password_enrols(user, access) || self.old_server_enrols(access);
             !self.is_limited(session) && (self.has_shown(access) || (is_new && enrols()))
         })
     }

@@ -334,6 +334,17 @@ impl Replica {
         replica
     }
 
+    /// Lets the app take the invitations of users who have a password, as it does below feature level 6.
+    pub(crate) fn allow_code_alone(&mut self) {
+        if self.state.rules().guards_first_method {
+            let never = watchword_core::settings::Value::Integer(0);
+            let changes = vec![("invitation.needs_password".into(), Some(never))];
+            let by = "test".into();
+            let set = watchword_core::command::ChangeSettings { by, if_revision: None, changes };
+            assert_eq!(self.apply(set.into()), Applied::Done);
+        }
+    }
+
     pub(crate) fn index(&self) -> u64 {
         self.log.len() as u64
     }

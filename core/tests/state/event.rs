@@ -51,6 +51,7 @@ fn blocks_bypasses_and_new_apps_are_remembered_with_who_and_why() {
     let settings =
         ChangeSettings { by: "test".into(), if_revision: None, changes: vec![days] }.into();
     let rename = ChangeUser { user: user_id(1), change }.into();
+    replica.allow_code_alone();
     for command in [rename, settings, bypass(0), invite(1), activate(1, 9)] {
         assert_eq!(replica.apply(command), Applied::Done);
     }

@@ -52,7 +52,9 @@ pub const HOTP_LOOK_AHEAD: u64 = 50;
 const FORM_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Settings that differ from the defaults, with the reasons.
-const SETTINGS: [(&str, &str); 10] = [
+const SETTINGS: [(&str, &str); 11] = [
+    // Phones enrol without a browser.
+    ("invitation.needs_password", "0"),
     // The harness skips counters whose outcome is unknown, and a token must tolerate some of them.
     ("hotp.look_ahead", "50"),
     // A clock that jumps must not end a lock or a challenge. That would be correct, but look like

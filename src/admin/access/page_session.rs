@@ -2,11 +2,13 @@
 
 use watchword_api::{self as api, SignedIn};
 use watchword_auth::{ApiLogin, LoginStatus};
+use watchword_core::client::PORTAL;
 use watchword_core::id::AccessId;
 
 use super::secret_text;
 use super::sign_in_site::SignInSite;
 use crate::login::page::{PageInput, page_view};
+use crate::self_service::invitation::can_email_invitation;
 use crate::self_service::password::OldPassword;
 use crate::{Admin, AdminError};
 
@@ -25,8 +27,16 @@ impl Admin {
         let shown = self.sign_in_view(site.client, &page.status);
         let LoginStatus::Accepted { attempt, .. } = page.status else {
             let sealed = page.ticket.map(|ticket| self.logins.seal_ticket(login.asker, &ticket));
-            let login =
-                self.ask_for_password(page_view(&page, shown, sealed.transpose()?), old_password)?;
+            let mut shown = page_view(&page, shown, sealed.transpose()?);
+            if let Some((progress, ticket)) = shown.progress.as_mut().zip(page.ticket)
+                && site.client == PORTAL
+                && page.may_retry
+            {
+                progress.may_request_invitation = self
+                    .cluster
+                    .look(|state| can_email_invitation(&self.keys, state, ticket.user()));
+            }
+            let login = self.ask_for_password(shown, old_password)?;
             return Ok(SignedIn { login, secret: None, expires: None });
         };
         let sign_in = page.ticket.map_or(request.0, |ticket| ticket.id().0);

@@ -7,7 +7,7 @@ use watchword_api::{
 };
 use watchword_core::client::{
     AdfsClient, Client, ClientCertificate, LdapClient, PolicyRules, RadsecClient, Scope, WebClient,
-    WebProtocol, built_in,
+    WebProtocol,
 };
 use watchword_core::command::{ClientFields, PutClient, RadiusFields};
 use watchword_core::id::ClientId;
@@ -30,7 +30,7 @@ pub(crate) fn with_defaults(
     id: ClientId,
     client: &Client,
 ) -> Result<PutClient, AdminError> {
-    if let Some(original) = built_in(id) {
+    if let Some(original) = state.unedited_client(id) {
         return Ok(PutClient::of(id, original));
     }
     let put = PutClient::of(id, client);

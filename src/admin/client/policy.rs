@@ -269,7 +269,7 @@ fn changed(
         number_matching: change.number_matching.unwrap_or(old.number_matching),
         exemptions: match &change.exempt {
             Some(text) => exemptions(state, text.parse()?, old.exemptions)?,
-            // The old server takes the place of this exemption, which the portal has by default.
+            // The old server takes the place of this exemption.
             None if old_server.is_some() => Exemptions { unenrolled_until: None, ..old.exemptions },
             None => old.exemptions,
         },

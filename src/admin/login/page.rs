@@ -85,6 +85,7 @@ pub(crate) fn page_view(page: &PageStatus, shown: LoginView, ticket: Option<Stri
         need: page.unmet.as_ref().map(need),
         needs_two_passcodes: page.is_budget_spent,
         needs_pin: page.is_budget_spent && page.has_pin,
+        may_request_invitation: false,
         portal_ticket: page.portal_ticket.clone(),
         may_retry: page.may_retry,
         locked_until: page.locked_until.map(rfc3339),

@@ -56,8 +56,11 @@ pub(crate) enum Occasion {
 impl Occasion {
     /// Whether the link for `user` opens the portal, and not the app.
     pub(crate) fn leads_to_portal(self, state: &State, user: Option<&User>) -> bool {
-        let has_obstacle = user.is_some_and(|user| state.portal_obstacle(user).is_some());
-        state.invites_only_to_portal() || (self != Self::NewPhone && !has_obstacle)
+        let Some(user) = user else {
+            return self != Self::NewPhone || state.settings().invitation_needs_password() != 0;
+        };
+        state.invites_only_to_portal(user)
+            || (self != Self::NewPhone && state.portal_obstacle(user).is_none())
     }
 }
 

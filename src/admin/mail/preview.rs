@@ -171,7 +171,7 @@ fn advice(state: &State, invited: Option<&User>) -> Vec<Advice> {
     ];
     let flaws = flaws.into_iter().filter(|(is_so, _)| *is_so).map(|(_, flaw)| flaw);
     let obstacle = invited.and_then(|user| state.portal_obstacle(user));
-    let effect = if state.invites_only_to_portal() {
+    let effect = if invited.is_some_and(|user| state.invites_only_to_portal(user)) {
         "this user cannot be invited"
     } else {
         "the link opens the app instead of the portal"

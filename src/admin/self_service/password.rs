@@ -83,7 +83,7 @@ impl Admin {
     }
 
     /// A request of the caller at the nodes' own pages. It has no id yet.
-    fn own_login(&self, asker: Asker, username: SmolStr) -> ApiLogin {
+    pub(super) fn own_login(&self, asker: Asker, username: SmolStr) -> ApiLogin {
         let (remote, browser) = (self.context.from.clone(), self.context.browser);
         let (id, text) = (RequestId([0; 16]), SmolStr::default());
         ApiLogin { asker, id, username, remote, browser, text }
@@ -189,6 +189,7 @@ pub(crate) fn field_error(error: NewPasswordError) -> AdminError {
         }
         NewPasswordError::TooLong => ProblemCode::PasswordTooLong,
         NewPasswordError::TooSimple => ProblemCode::PasswordTooSimple,
+        NewPasswordError::Guessable => ProblemCode::PasswordGuessable,
         NewPasswordError::UsedBefore => ProblemCode::PasswordReused,
         NewPasswordError::TooRecent => ProblemCode::PasswordTooRecent,
         NewPasswordError::NotAllowed => ProblemCode::PasswordNotAllowed,

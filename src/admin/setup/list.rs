@@ -235,8 +235,12 @@ fn self_enrolment(state: &State) -> Progress {
         return (Done, "Users enrol with an invitation, or through the legacy MFA server.".into());
     }
     let until = policy.and_then(|policy| policy.exemptions.unenrolled_until);
+    let networks = state.settings().enrolment_networks();
     match until.filter(|until| *until > clock::now()) {
-        None => (Done, "Users need an invitation to enrol their first method.".to_owned()),
+        None if networks.is_empty() => {
+            (Done, "Users need an invitation to enrol their first method.".to_owned())
+        }
+        None => (Done, format!("Users can enrol with their password alone from {networks}.")),
         // As a date, "no end" is the start of the last day.
         Some(until) if until.plus_ms(DAY_MS) >= FOR_EVER => (
             Open,

@@ -70,7 +70,8 @@ pub(super) fn invitation_obstacle(state: &State, id: SourceId) -> Option<&'stati
     }
     invitable(state, id).next().is_none().then_some(
         "invitations work only in the portal (invitation.needs_password), and the remaining \
-         users cannot enrol there",
+         users cannot enrol there; check that the portal is enabled, and uses their directory for \
+         primary authentication",
     )
 }
 

@@ -99,7 +99,7 @@ impl Handler<api::InviteUser> for Admin {
                 "an invitation was mailed, but no reminders follow"
             );
         }
-        let is_portal_only = state.invites_only_to_portal() || chooses_password;
+        let is_portal_only = state.invites_only_to_portal(record) || chooses_password;
         let is_for_portal = is_portal_only
             || (made.is_some_and(|invitation| invitation.replaces.is_none())
                 && state.portal_obstacle(record).is_none());
@@ -171,7 +171,7 @@ impl Handler<api::ChooseFirstPassword> for Admin {
 
 impl Admin {
     /// Mails an invitation to its user. The error says why no mail server accepted it.
-    async fn mail_invitation(&self, user: UserId, code: &str) -> Result<(), String> {
+    pub(crate) async fn mail_invitation(&self, user: UserId, code: &str) -> Result<(), String> {
         let (carriers, mail) = self.cluster.look(|state| {
             (state.carriers(Medium::Mail), invitation_mail(state, user, code, false, state.time()))
         });
@@ -194,7 +194,7 @@ pub(crate) fn check_not_expired(user: &User) -> Result<(), AdminError> {
 pub(crate) fn check_usable(state: &State, user: &User) -> Result<(), AdminError> {
     let Some(why) = state.invitation_dead_end(user) else { return Ok(()) };
     Err(AdminError::Conflict(format!(
-        "cannot invite this user: invitations work only in the portal \
+        "cannot invite this user: the code works only with the password, in the portal \
          (invitation.needs_password), but {why}; fix that first, or assign a hardware token"
     )))
 }

@@ -50,6 +50,9 @@ pub struct PageProgress {
     /// With the cause `no_method`: what the application requires.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub need: Option<MethodNeed>,
+    /// Whether the user can have an invitation emailed to the address on file.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub may_request_invitation: bool,
     /// Whether the guess budget is used up, so that a token must show two consecutive passcodes.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub needs_two_passcodes: bool,

@@ -37,6 +37,14 @@ operations! {
         answer: Json<InvitationView>,
     }
 
+    /// Email an invitation to a user who has entered the password in the portal, and has never enrolled.
+    RequestInvitation: POST "/invitations/request" {
+        audience: Anybody,
+        influence: Caller,
+        body: Json<InvitationRequest>,
+        answer: NoContent,
+    }
+
     /// Choose a first password with a guest's invitation. The code stays valid for the sign-in.
     ChooseFirstPassword: POST "/invitations/password" {
         audience: Anybody,
@@ -83,8 +91,8 @@ pub struct Invitation {
     pub code: String,
     /// When it expires. It can be used once.
     pub expires: String,
-    /// The link that opens the app on a phone and fills in the code; with the setting
-    /// `invitation.needs_password`, the same as `portal_url`. Absent if the settings do not say where
+    /// The link that opens the app on a phone and fills in the code; if the code needs the
+    /// password (`invitation.needs_password`), the same as `portal_url`. Absent if the settings do not say where
     /// phones reach the nodes.
     pub url: Option<String>,
     /// The link that opens the portal, where the user signs in and adds any method. Absent if this user
@@ -105,6 +113,14 @@ pub struct Invitation {
 pub struct InvitationCode {
     /// With or without its hyphens.
     pub code: String,
+}
+
+/// A user's own request for an invitation.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct InvitationRequest {
+    /// The ticket of the user's sign-in to the portal.
+    pub ticket: String,
 }
 
 /// Whom an invitation is for.

@@ -1,19 +1,53 @@
 //! Somebody who has come by the link of an invitation need not type its code: the browser keeps it, and
-//! the sign-in shows it after the password.
+//! the sign-in shows it after the password. Somebody who has no invitation can request one.
 
+use askama::Template;
 use axum::response::Response;
 use watchword_api::{
-    ChooseFirstPassword, FirstPassword, InvitationCode, InvitationView, LoginState, LoginView,
-    LookUpInvitation, PageStep, SignIn,
+    ChooseFirstPassword, FirstPassword, InvitationCode, InvitationRequest, InvitationView,
+    LoginState, LoginView, LookUpInvitation, PageStep, ProblemCode, RequestInvitation, SignIn,
 };
+use watchword_base::language::english;
 
 use crate::error_page::PageError;
+use crate::page::{MessagePage, Page, PageResult, render};
+use crate::step::session::NEXT;
 use crate::visitor::Visitor;
 
 /// The cookie with the code.
 pub(crate) const INVITATION: &str = "watchword-invitation";
 /// How long the browser keeps it, in seconds.
 const KEPT_SECONDS: u32 = 3_600;
+
+#[derive(Template)]
+#[template(path = "invitation_requested.html")]
+struct RequestedPage {
+    page: Page,
+    text: &'static str,
+}
+
+/// Has an invitation emailed to the user whose sign-in is under way.
+pub(crate) async fn request(visitor: Visitor) -> PageResult {
+    let Some(ticket) = visitor.look_step().ticket else { return Ok(visitor.redirect(NEXT)) };
+    let text = match visitor.call(RequestInvitation { body: InvitationRequest { ticket } }).await {
+        Ok(()) => english(
+            "We have sent an invitation to your email address. Open its link, or enter its code here.",
+        ),
+        Err(PageError::Refused { code: Some(ProblemCode::TooManyChanges), .. }) => english(
+            "You have already asked for an invitation. Check your email, including the spam folder, or try again later.",
+        ),
+        Err(PageError::Refused { .. }) => {
+            let text =
+                english("We could not send the email. Try again later, or contact your help desk.");
+            let page =
+                MessagePage::new(visitor.page().await, english("Something went wrong"), text);
+            return render(&page);
+        }
+        Err(PageError::NotFound(_)) => return Ok(visitor.redirect(NEXT)),
+        Err(error) => return Err(error),
+    };
+    render(&RequestedPage { page: visitor.page().await, text })
+}
 
 impl Visitor {
     /// Keeps the code of an invitation for the next sign-ins.

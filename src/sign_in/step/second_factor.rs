@@ -256,6 +256,14 @@ impl EnrolPage<'_> {
     }
 }
 
+/// The person has never had a method, and the portal needs more than the password.
+#[derive(Template)]
+#[template(path = "invitation_needed.html")]
+struct InvitationNeededPage<'a> {
+    page: Page,
+    question: &'a SecondFactorPrompt<'a>,
+}
+
 /// The application will take a passkey that the person has, but not yet.
 #[derive(Template)]
 #[template(path = "not_yet.html")]
@@ -282,6 +290,10 @@ impl SecondFactorPrompt<'_> {
 
     fn username(&self) -> &str {
         self.progress().map_or("", |progress| progress.username.as_str())
+    }
+
+    fn may_request_invitation(&self) -> bool {
+        self.progress().is_some_and(|progress| progress.may_request_invitation)
     }
 
     fn mark(&self) -> String {
@@ -384,6 +396,9 @@ impl SecondFactorPrompt<'_> {
             let expired = Setback { cause: LoginCause::Expired, way: self.way() };
             let setback = self.setback().unwrap_or(expired);
             if setback.cause == LoginCause::NoMethod {
+                if page.root == PORTAL_PAGE.trim_end_matches('/') {
+                    return render(&InvitationNeededPage { page, question });
+                }
                 let need = self.progress().and_then(|it| it.need.clone()).unwrap_or_default();
                 if let Some(until) = &need.waits_until {
                     return render(&NotYetPage { page, question, until });

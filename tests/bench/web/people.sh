@@ -74,6 +74,7 @@ echo "node: $(memory) MiB after the list"
 # One login that nobody answers, and many programs that wait for it.
 printf 'username,password_hash\nwaiting,"%s"\n' "$cheap_hash" > "$dir/one.csv"
 on 1 user import "$dir/one.csv" > /dev/null 2>&1
+on 1 settings set invitation.needs_password 0 > /dev/null
 code=$(on 1 device invite waiting --format json | sed -n 's/.*"code": "\([^"]*\)".*/\1/p')
 "$watchword" phone activate "$code" --server "https://127.0.0.1:$apps" --ca-file "$dir/server.pem" --file "$dir/phone.json" > /dev/null
 login=$(curl --config "$dir/curlrc" "$api/authentications" --json '{"username": "waiting", "password": "correct horse"}' |

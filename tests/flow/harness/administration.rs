@@ -47,6 +47,14 @@ impl Scene {
         self.admin(async move |admin| admin.call(operation).await).await
     }
 
+    /// Lets users enrol their first method with the password alone.
+    pub(crate) async fn open_enrolment(&self) {
+        if self.look(|state| state.rules().guards_first_method) {
+            let for_ever = text("unenrolled:9999-12-31");
+            self.edit_client("portal", |it| it.exempt = for_ever).await.done();
+        }
+    }
+
     /// Sets a setting.
     pub(crate) async fn set(&self, key: &str, value: &str) {
         let changes = [(key.to_owned(), text(value))].into();

@@ -177,6 +177,8 @@ fn the_portal_demands_the_old_second_factor_for_the_first_method() {
     flow(async |at| {
         moving(&at).await;
         let advice = async || at.edit_client("vpn", |_| {}).await.done().warnings().concat();
+        assert!(!advice().await.contains("portal"));
+        at.open_enrolment().await;
         assert!(advice().await.contains("application edit portal --old-server corp"));
         assert_eq!(at.edit_client("portal", pass_on).await.done().exempt, "none");
         assert!(!advice().await.contains("portal"));

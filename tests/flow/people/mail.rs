@@ -181,9 +181,10 @@ async fn opens_portal(at: &Scene, code: &str) -> bool {
 }
 
 #[test]
-fn after_a_day_a_mailed_code_needs_the_password_unless_the_portal_is_a_dead_end() {
+fn code_that_the_app_may_take_needs_the_password_after_a_day_unless_the_portal_is_a_dead_end() {
     flow(async |at| {
         at.mail_server().await;
+        at.set("invitation.needs_password", "0").await;
         add_reachable(&at, "jo").await;
         add_reachable(&at, "mo").await;
         at.user("sam").await;

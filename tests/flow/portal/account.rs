@@ -81,6 +81,7 @@ fn an_invited_person_needs_the_code_until_a_method_is_there() {
 fn a_password_is_not_enough_to_have_texts_sent_without_end() {
     flow(async |at| {
         let carrier = at.carrier().await;
+        at.open_enrolment().await;
         at.user("jo").with_password(PASSWORD).await;
         let flood = async |admin| {
             let jo = jo(admin, None).await?;
@@ -105,6 +106,7 @@ fn a_password_is_not_enough_to_have_texts_sent_without_end() {
 fn numbers_that_were_mistyped_do_not_block_the_next_one() {
     flow(async |at| {
         let carrier = at.carrier().await;
+        at.open_enrolment().await;
         at.user("jo").with_password(PASSWORD).await;
         let mistype = async |admin| {
             let jo = jo(admin, None).await?;

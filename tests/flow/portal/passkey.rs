@@ -32,6 +32,9 @@ pub(crate) async fn enrol(at: &Scene) {
 
 /// The same for an existing user, who enters the portal with `sign_in`.
 pub(crate) async fn enrol_key(at: &Scene, sign_in: SignIn) {
+    if sign_in.passcode.is_none() {
+        at.open_enrolment().await;
+    }
     let enrol = async |admin: Admin| {
         let session = admin.call(api::CreateSession { body: sign_in }).await?;
         let actor = admin.holder(&session.secret.expect("a session")).await?.expect("its holder");

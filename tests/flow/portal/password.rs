@@ -159,6 +159,7 @@ fn a_newcomer_who_gives_up_at_the_new_password_keeps_the_invitation() {
 #[test]
 fn a_newcomer_without_a_method_changes_it_at_once_and_may_enrol() {
     flow(async |at| {
+        at.open_enrolment().await;
         at.user("joan").await;
         make_temporary(&at).await.done();
         let login = asks(begin(&at, OLD, None).await, LoginStep::Password);

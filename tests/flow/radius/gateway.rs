@@ -51,8 +51,8 @@ fn names_and_passwords_are_the_same_in_every_encoding() {
             assert_eq!(ask(b"M\xfcllers", b"gr\xfcn", is_signed).await, Rejected);
         }
         // The form of a new password does not matter.
-        at.edit_user("mac", |it| it.password = text("gru\u{308}n")).await.done();
-        for password in spellings("grün") {
+        at.edit_user("mac", |it| it.password = text("gru\u{308}ner Tee um 5")).await.done();
+        for password in spellings("grüner Tee um 5") {
             assert_eq!(ask(b"mac", &password, true).await, Accepted, "{password:?}");
         }
         assert_eq!(at.dropped("secret_mismatch"), 0);

@@ -128,19 +128,19 @@ fn the_consent_goes_with_the_password_that_it_was_given_for() {
         // After the data key was replaced, both hashes still work.
         at.admin(rekey).await.done();
         assert_eq!(try_password(&vpn, "swordfish").await, Asked);
-        at.edit_user("alice", |it| it.password = text("new one")).await.done();
-        for password in ["new one", "swordfish"] {
+        at.edit_user("alice", |it| it.password = text("battery staple")).await.done();
+        for password in ["battery staple", "swordfish"] {
             assert_eq!(try_password(&vpn, password).await, Rejected);
         }
         let third = at.edit_user("alice", |it| {
-            it.password = text("third");
+            it.password = text("plum otter lantern");
             it.mschap = Some(true);
         });
         third.await.done();
-        assert_eq!(try_password(&vpn, "third").await, Asked);
+        assert_eq!(try_password(&vpn, "plum otter lantern").await, Asked);
         let shown = at.edit_user("alice", |it| it.mschap = Some(false)).await.done();
         assert!(!shown.mschap);
-        assert_eq!(try_password(&vpn, "third").await, Rejected);
+        assert_eq!(try_password(&vpn, "plum otter lantern").await, Rejected);
         let said = at.edit_user("alice", |it| it.mschap = Some(true)).await.refused();
         assert!(said.contains("requires the plaintext password"), "{said}");
     });

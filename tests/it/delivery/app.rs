@@ -40,8 +40,9 @@ pub(crate) fn node(certificates: &Certificates, policy: &[&str]) -> Node {
     node
 }
 
-/// Adds a client that waits as long as users need, and the users jo and mo.
+/// Adds a client that waits as long as users need, and the users jo and mo. Apps take their codes.
 fn populate(node: &Node, policy: &[&str]) {
+    node.cli(&["settings", "set", "invitation.needs_password", "0"]).done();
     node.add_client("vpn", "127.0.0.1", &[&["--timeout", "60s"], policy].concat());
     node.import(&format!("username,password,mschap\njo,{PASSWORD},yes\nmo,{PASSWORD},no\n"));
 }

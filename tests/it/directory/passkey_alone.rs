@@ -24,6 +24,7 @@ impl Portal {
         node.cli(&[&add[..], &search, &account].concat()).done();
         let policy = ["--first-factor", "corp", "--passkey-alone", "yes"];
         node.cli(&[&["client", "edit", "portal"][..], &policy].concat()).done();
+        node.cli(&["client", "edit", "portal", "--exempt", "unenrolled:9999-12-31"]).done();
         node.cli(&["settings", "set", "app.url", PAGE]).done();
         node.cli(&["user", "add", "alice"]).done();
         Self { node, authority }

@@ -50,6 +50,16 @@ function proxy(ports) {
 class Company {
   /** Starts the demo of this program, and before it what `kind` says: see travel.js. The demo gets these `flags`. */
   static async start(program, kind, flags = []) {
+    const company = await Company.startWithDefaultEnrolment(program, kind, flags);
+    // Most journeys are about something else than invitations.
+    company.run('client', 'edit', 'portal', '--exempt', 'unenrolled:9999-12-31');
+    company.run('settings', 'set', 'invitation.needs_password', '0');
+    company.run('method', 'invite', company.newcomer.name, '--withdraw');
+    return company;
+  }
+
+  /** The same, but a first method needs the password and an invitation. */
+  static async startWithDefaultEnrolment(program, kind, flags = []) {
     const company = new Company();
     company.program = program;
     company.said = '';

@@ -3,6 +3,7 @@ const assert = require('assert/strict');
 const { execFile } = require('child_process');
 const { promisify } = require('util');
 const { newPhone } = require('./app-phone.js');
+const { Company } = require('./company.js');
 const { inbox, part, startMailServer } = require('./inbox.js');
 const { passcode } = require('./passcode.js');
 const { until } = require('./person.js');
@@ -171,4 +172,4 @@ travel({
       await reader.look(`mail-${kind}-${language}`);
     }
   },
-});
+}, { start: Company.startWithDefaultEnrolment });

@@ -144,4 +144,4 @@ travel({
     assert.deepEqual(foreign, []);
     console.log('words that are not German: 0');
   },
-}, { start: (program, kind) => Company.start(program, kind, ['--nodes', '1']) });
+}, { start: (program, kind) => Company.startWithDefaultEnrolment(program, kind, ['--nodes', '1']) });

@@ -99,6 +99,7 @@ printf '%s\n' 'first pet = Rex' 'birth place = Ulm' 'school = Oak Lane' 'street 
   cli user exempt ann --policy remote --until never --reason 'service account'
   cli scim add entra --format json | sed -n 's/.*"token": "\(.*\)".*/\1/p' >scim.key
   curl --silent --fail --cacert https.pem --oauth2-bearer "$(cat scim.key)" --json '{"userName": "eva"}' https://localhost:8443/scim/v2/Users
+  cli settings set invitation.needs_password 0
   code=$(cli device invite cleo --format json | sed -n 's/.*"code": "\(.*\)".*/\1/p')
   "$watchword" phone activate "$code" --server https://localhost:8443 --ca-file https.pem --file phone.json
 } >/dev/null

@@ -58,6 +58,7 @@ impl Phone {
     /// When the user cannot be invited, or the node refuses the app.
     pub async fn enrol(node: &Handles, name: &str) -> anyhow::Result<Self> {
         let key = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_FIXED_SIGNING).context("no key")?;
+        allow_code_alone(node, name).await?;
         let invitation = node
             .admin
             .call(api::InviteUser {
@@ -243,4 +244,17 @@ fn signature(path: &str, fields: &[(String, String)]) -> String {
     let said: String = fields.iter().map(|(name, value)| format!("{name}{value}")).collect();
     let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, PASSWORD.as_bytes());
     BASE64.encode(hmac::sign(&key, format!("{APP_URL}{path}{said}").as_bytes()).as_ref())
+}
+
+/// Lets the app take the invitation of the user `name`, so that a test needs no sign-in to the portal.
+async fn allow_code_alone(node: &Handles, name: &str) -> anyhow::Result<()> {
+    let needs_password = node.logins.look(|state| {
+        state.named(name).is_some_and(|(_, user)| state.invites_only_to_portal(user))
+    });
+    if needs_password {
+        let changes = [("invitation.needs_password".to_owned(), Some("0".to_owned()))].into();
+        let body = api::SettingsEdit { changes, if_revision: None };
+        node.admin.call(api::EditSettings { query: api::DryRun::default(), body }).await?;
+    }
+    Ok(())
 }

@@ -61,6 +61,13 @@ impl Apply for ChangeSettings {
                 let range = SettingError::OutOfRange { key: key.clone(), min: 1, max: 3_650 };
                 return Err(Refusal::Setting(range));
             }
+            if &**key == "invitation.needs_password"
+                && matches!(value, Some(Value::Integer(2..)))
+                && !state.rules().guards_first_method
+            {
+                let key = key.clone();
+                return Err(Refusal::Setting(SettingError::OutOfRange { key, min: 0, max: 1 }));
+            }
             value
                 .iter()
                 .try_for_each(|value| Setting::check(key, value))

@@ -61,6 +61,9 @@ impl Apply for EnableFeature {
         if new.narrows_at_once && !old.narrows_at_once {
             state.read_sources_again();
         }
+        if new.guards_first_method && !old.guards_first_method {
+            state.close_default_enrolment(at.index);
+        }
         if new.has_groups && !old.has_groups {
             state.record_all_groups();
         }

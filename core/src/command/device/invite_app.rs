@@ -52,7 +52,7 @@ impl Apply for InviteApp {
         let replaces = replaces.or_else(|| state.activations.of_user(user, at.now)?.replaces);
         // For a day an app takes the code: programs and help desks hand it to somebody who waits.
         let is_for_portal = for_ms > DAY_MS && replaces.is_none() && state.can_use_portal(user);
-        let portal_only_from = if state.invites_only_to_portal() || chooses_password {
+        let portal_only_from = if state.invites_only_to_portal(record) || chooses_password {
             Some(at.now)
         } else {
             is_for_portal.then(|| at.now.plus_ms(DAY_MS))

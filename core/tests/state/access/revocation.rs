@@ -109,6 +109,7 @@ fn role(permission: Permission) -> Command {
 /// Alice in sales, a help desk for sales, and a program that helps everybody.
 fn office() -> Replica {
     let mut replica = Replica::with_alice();
+    replica.allow_code_alone();
     for command in [
         edit(1, |it| it.groups = Some(["sales".into()].into())),
         new_user(DESK, "desk", Vec::new()),

@@ -48,6 +48,7 @@ pub(crate) fn with_app() -> Replica {
 
 fn with_app_at(level: u32) -> Replica {
     let mut replica = Replica::with_alice_at(level);
+    replica.allow_code_alone();
     assert_eq!(replica.apply(invite(1)), Applied::Done);
     assert_eq!(replica.apply(activate(1, 9)), Applied::Done);
     replica

@@ -12,7 +12,7 @@ use watchword_core::login::open_challenge::Approval;
 use watchword_core::{Applied, Command, Refusal, State};
 
 use crate::common::*;
-use crate::login::challenge::{open, with_app};
+use crate::login::challenge::{activate, invite, open};
 
 /// The revision of program 41.
 const REVISION: u64 = 5;
@@ -38,8 +38,11 @@ fn answer(replica: &mut Replica, n: u8, answer: ChallengeReport) -> Verdict {
 }
 
 fn with_program() -> Replica {
-    let mut replica = with_app();
-    assert_eq!(replica.apply(AddClient(put_program(41)).into()), Applied::Done);
+    let mut replica = Replica::with_alice();
+    replica.allow_code_alone();
+    for command in [invite(1), AddClient(put_program(41)).into(), activate(1, 9)] {
+        assert_eq!(replica.apply(command), Applied::Done);
+    }
     let program = replica.state.client(client_id(41)).expect("a program");
     assert_eq!(program.revision, REVISION);
     replica

@@ -155,6 +155,7 @@ fn login(row: &str, column: &str) -> Option<Login> {
     let second = match row {
         "a token's passcode" => token,
         "an answer in the app" => {
+            replica.allow_code_alone();
             replica.apply(invite(1));
             assert_eq!(replica.apply(activate(1, 9)), Applied::Done);
             Proof::Approved { device: device_id(9) }

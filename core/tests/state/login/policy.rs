@@ -277,6 +277,7 @@ fn the_first_factor_is_enough_only_when_nobody_could_reach_the_user() {
             replica.apply(RevokeDevice { device: device_id(n) }.into());
         }
         if has_app {
+            replica.allow_code_alone();
             replica.apply(invite(1));
             assert_eq!(replica.apply(activate(1, 9)), Applied::Done);
         }

@@ -32,6 +32,7 @@ fn note_mailed(replica: &mut Replica, code: u8, days: u64) {
 /// Ten people, of whom the first was mailed the code 1 for 30 days.
 fn with_invited() -> (Replica, UserId) {
     let mut replica = with_people(crowd(1..=10));
+    replica.allow_code_alone();
     let user = replica.linked(1).0;
     replica.change(&root(), set_password(user));
     replica.change(&root(), invite(user, 1, 30));
@@ -244,6 +245,7 @@ fn a_code_that_lies_in_a_mailbox_needs_the_password() {
 fn the_code_of_a_source_needs_the_password_if_the_portal_can_check_one() {
     for has_password in [true, false] {
         let mut replica = with_people(vec![SourcePerson { invites: true, ..person(1, "jo") }]);
+        replica.allow_code_alone();
         let jo = replica.linked(1).0;
         if has_password {
             replica.change(&root(), set_password(jo));
@@ -258,6 +260,7 @@ fn the_code_of_a_source_needs_the_password_if_the_portal_can_check_one() {
 #[test]
 fn reminders_repeat_a_link_to_the_app_but_never_make_one() {
     let mut replica = with_people(crowd([1]));
+    replica.allow_code_alone();
     let user = replica.linked(1).0;
     replica.change(&root(), invite(user, 1, 20));
     note_mailed(&mut replica, 1, 20);

@@ -20,6 +20,7 @@ fn remove(device: u8, even_if_last: bool) -> Command {
 /// Alice has nothing but an app (device 9).
 fn with_only_an_app(level: u32) -> Replica {
     let mut replica = Replica::at_level(level);
+    replica.allow_code_alone();
     for command in [new_user(1, "alice", Vec::new()), invite(1), activate(1, 9)] {
         assert_eq!(replica.apply(command), Applied::Done);
     }

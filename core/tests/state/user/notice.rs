@@ -85,6 +85,7 @@ fn a_person_hears_of_every_change_that_somebody_else_makes() {
 #[test]
 fn a_person_hears_of_a_phone_that_an_invitation_has_enrolled_and_can_object() {
     let mut replica = reachable();
+    replica.allow_code_alone();
     replica.change(&root(), invite(7));
     assert_eq!(replica.apply(activate(7, 9)), Applied::Done);
     assert_eq!(news(&replica), [added(9, "phone")]);

@@ -4,7 +4,7 @@
 use watchword_core::access::actor::Actor;
 use watchword_core::access::role::Grant;
 use watchword_core::client::{
-    CONSOLE, ClientPolicy, FirstFactor, PORTAL, RememberRule, Scope, SecondFactor,
+    CONSOLE, ClientPolicy, FOR_EVER, FirstFactor, PORTAL, RememberRule, Scope, SecondFactor,
 };
 use watchword_core::command::{
     AddClient, AddDevice, AnswerChallenge, AssignDevice, BeginEnrolment, BlockUser,
@@ -28,6 +28,7 @@ use watchword_core::user::{Method, User};
 use watchword_core::{Applied, Command, Refusal, State};
 
 use crate::common::*;
+use crate::login::browser::passkey_device;
 use crate::login::challenge::{activate, invite, open};
 
 const SESSION: u8 = 50;
@@ -53,7 +54,8 @@ fn portal_login(state: &State, request: u64, second: Proof) -> LoginClaim {
     let password = state.user(user_id(1)).and_then(|user| user.password.clone());
     let first = FirstProof::Password { revision: password.expect("a password").revision };
     let asker = Asker::Client(PORTAL);
-    LoginClaim { asker, ..conclude(request, Finding::proven(first, second)) }
+    let client_revision = state.client(PORTAL).expect("the portal").revision;
+    LoginClaim { asker, client_revision, ..conclude(request, Finding::proven(first, second)) }
 }
 
 /// Opens Alice's session at the portal, after a login.
@@ -86,6 +88,19 @@ fn with_session() -> Replica {
     let second = Proof::Passcode { device: device_id(1), moving_factor: 0 };
     assert!(matches!(sign_in(&mut replica, 1, second), Verdict::Accepted(_)));
     replica
+}
+
+/// A cluster whose administrator lets the password alone enrol.
+fn with_open_enrolment() -> Replica {
+    let mut replica = Replica::default();
+    edit_portal(&mut replica, |policy| policy.exemptions.unenrolled_until = Some(FOR_EVER));
+    replica
+}
+
+fn edit_portal(replica: &mut Replica, edit: impl FnOnce(&mut ClientPolicy)) {
+    let mut put = PutClient::of(PORTAL, replica.state.client(PORTAL).expect("the portal"));
+    edit(&mut put.policy);
+    assert_eq!(replica.apply(EditClient(put).into()), Applied::Done);
 }
 
 fn set(key: &str, text: &str) -> Command {
@@ -283,7 +298,7 @@ fn somebody_without_a_method_gets_the_first_one_by_the_password_but_no_administr
     let exempt = Proof::Exempt(watchword_core::login::attempt::Exemption::Unenrolled);
     let begun = || own(1, begin(NewMethod::Device(hotp_device(9)), &[]));
     let with_nothing = || {
-        let mut replica = Replica::default();
+        let mut replica = with_open_enrolment();
         assert_eq!(replica.apply(new_user(1, "alice", Vec::new())), Applied::Done);
         replica
     };
@@ -476,9 +491,40 @@ fn a_method_of_a_session_that_was_ended_never_counts() {
 }
 
 #[test]
+fn by_default_a_session_of_the_password_alone_adds_no_method_of_any_kind() {
+    let mut replica = Replica::default();
+    assert_eq!(replica.apply(new_user(1, "alice", Vec::new())), Applied::Done);
+    let exempt = Proof::Exempt(watchword_core::login::attempt::Exemption::Unenrolled);
+    let login = portal_login(&replica.state, 1, exempt);
+    assert_eq!(replica.apply(Command::from(login)), Applied::Stale);
+
+    edit_portal(&mut replica, |policy| policy.second_factor = SecondFactor::None);
+    assert!(matches!(sign_in(&mut replica, 2, Proof::NotDemanded), Verdict::Accepted(_)));
+    let changes = [
+        begin(NewMethod::App([7; 32]), &[]),
+        begin(NewMethod::Device(hotp_device(9)), &[]),
+        begin(NewMethod::Device(passkey_device(10)), &[]),
+        begin(NewMethod::Stock(device_id(11)), &[]),
+        ReplaceCodes { user: user_id(1), device: codes_device(12) }.into(),
+    ];
+    for (n, change) in (1..).zip(changes) {
+        assert_eq!(replica.apply(own(n, change)), refused(Refusal::SecondFactorNeeded), "{n}");
+    }
+}
+
+#[test]
+fn by_default_the_app_takes_no_invitation_of_a_user_with_a_password() {
+    for (level, applied) in [(5, Applied::Done), (6, refused(Refusal::ActivationUnknown))] {
+        let mut replica = Replica::with_alice_at(level);
+        assert_eq!(replica.apply(invite(7)), Applied::Done);
+        assert_eq!(replica.apply(activate(7, 9)), applied);
+    }
+}
+
+#[test]
 fn who_has_only_the_password_adds_nothing_once_there_is_a_method() {
     let exempt = Proof::Exempt(watchword_core::login::attempt::Exemption::Unenrolled);
-    let mut replica = Replica::default();
+    let mut replica = with_open_enrolment();
     assert_eq!(replica.apply(new_user(1, "alice", Vec::new())), Applied::Done);
     // Somebody else, who knows the password.
     assert!(matches!(sign_in(&mut replica, 2, exempt), Verdict::Accepted(_)));
@@ -494,7 +540,7 @@ fn who_has_only_the_password_adds_nothing_once_there_is_a_method() {
 #[test]
 fn an_invitation_stops_somebody_who_has_signed_in_by_the_password_before() {
     let exempt = Proof::Exempt(watchword_core::login::attempt::Exemption::Unenrolled);
-    let mut replica = Replica::default();
+    let mut replica = with_open_enrolment();
     assert_eq!(replica.apply(new_user(1, "alice", Vec::new())), Applied::Done);
     assert!(matches!(sign_in(&mut replica, 2, exempt), Verdict::Accepted(_)));
     let begun = |n, device| own(n, begin(NewMethod::Device(hotp_device(device)), &[]));
@@ -535,6 +581,7 @@ fn the_old_phone_ends_when_the_invited_one_is_there() {
         .into()
     };
     let mut replica = with_session();
+    replica.allow_code_alone();
     assert_eq!(replica.apply(new_user(2, "bob", vec![hotp_device(5)])), Applied::Done);
     assert_eq!(replica.apply(instead(7, 5)), refused(Refusal::DeviceUnknown));
     // An invitation that has lapsed replaces nothing. One that is sent again does.
@@ -558,6 +605,7 @@ fn the_old_phone_ends_when_the_invited_one_is_there() {
 fn a_withdrawn_invitation_enrols_nothing_and_replaces_nothing() {
     let (user, by, old) = (user_id(1), "desk".into(), device_id(2));
     let mut replica = with_session();
+    replica.allow_code_alone();
     let instead = InviteApp {
         digest: [5; 32],
         user,
@@ -643,6 +691,7 @@ fn a_cluster_with_nodes_of_the_first_release_takes_no_setting_that_they_lack() {
 #[test]
 fn the_switches_of_the_portal_hold_in_the_entry_that_decides() {
     let mut replica = with_session();
+    replica.allow_code_alone();
     replica.apply(set("portal.apps_max", "1"));
     assert_eq!(replica.apply(own(1, begin(NewMethod::App([6; 32]), &[]))), Applied::Done);
     replica.apply(activate(6, 8));
@@ -722,6 +771,7 @@ fn what_a_thief_has_begun_ends_when_an_administrator_steps_in() {
 #[test]
 fn the_passcode_of_an_app_never_passes_for_an_approval() {
     let mut replica = Replica::with_alice();
+    replica.allow_code_alone();
     let remembering = Some(RememberRule { scope: Scope::User, for_ms: 60_000 });
     let client = |id, name: &str, policy| {
         EditClient(PutClient { id, name: name.into(), policy, ..put_program(0) }).into()
@@ -749,6 +799,7 @@ fn the_passcode_of_an_app_never_passes_for_an_approval() {
 #[test]
 fn an_invitation_opens_the_portal_until_the_first_method_is_there() {
     let mut replica = Replica::default();
+    replica.allow_code_alone();
     assert_eq!(replica.apply(new_user(1, "alice", Vec::new())), Applied::Done);
     replica.apply(invite(7));
     let (invited, accepted) =

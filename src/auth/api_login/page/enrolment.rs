@@ -4,7 +4,7 @@
 //! of the application is exchanged for one of the portal.
 
 use watchword_core::client::{CONSOLE, PORTAL, SecondFactor, Source};
-use watchword_core::id::ChallengeId;
+use watchword_core::id::{ChallengeId, UserId};
 use watchword_core::login::attempt::{Asker, Reason};
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::state::State;
@@ -13,6 +13,7 @@ use watchword_core::user::strength::{PasskeyGrade, Unfit};
 
 use super::question::Standing;
 use super::{PageStatus, Ticket};
+use crate::api_login::ApiLogin;
 use crate::login_context::LoginContext;
 use crate::{Error, Logins};
 
@@ -32,8 +33,12 @@ pub struct Requirement {
 }
 
 impl LoginContext<'_> {
-    /// Whether the page leads a user without a fitting method to the portal.
+    /// Whether the page leads a user without a fitting method to the portal. There, it leads a new user to an
+    /// invitation.
     pub(crate) fn leads_to_portal(&self) -> bool {
+        if self.request.asker == Asker::Client(PORTAL) {
+            return self.guards_first_method && !self.user.has_enrolled;
+        }
         self.is_web || (self.request.asker == Asker::Client(CONSOLE) && self.has_smart_lockout)
     }
 
@@ -70,6 +75,12 @@ impl LoginContext<'_> {
 }
 
 impl Logins {
+    /// The user whose password `ticket` shows, if the sign-in `login` can still go on.
+    pub fn ticket_holder(&self, login: &ApiLogin, ticket: Ticket) -> Option<UserId> {
+        let standing = self.standing(login, ticket)?;
+        (standing.has_valid_ticket && standing.barred.is_none()).then_some(ticket.user)
+    }
+
     /// Completes the status of a sign-in to a web application or the console, whose user may lack a method.
     pub(super) fn offer_enrolment(
         &self,
@@ -89,7 +100,11 @@ impl Logins {
             state.user(ticket.user).is_some_and(|user| state.settings().is_portal_open(user))
         });
         page.unmet = may_enrol.then(|| unmet.clone());
-        if may_enrol && self.cluster.look(|state| counts_at_portal(state, asker, ticket)) {
+        let is_elsewhere = asker != Asker::Client(PORTAL);
+        if may_enrol
+            && is_elsewhere
+            && self.cluster.look(|state| counts_at_portal(state, asker, ticket))
+        {
             // With an id of its own, the application's ticket outlasts the sign-in at the portal.
             let id = self.keys.short_digest("ticket for the portal", &[&ticket.life.id.0]);
             let life =

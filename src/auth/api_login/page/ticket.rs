@@ -39,6 +39,11 @@ impl Ticket {
         self.life.id
     }
 
+    /// Whose first factor it has shown. It may have ended since.
+    pub fn user(&self) -> UserId {
+        self.user
+    }
+
     /// Whose first factor it shows, and how that was shown.
     pub(crate) fn first(self) -> (UserId, FirstProof) {
         (self.user, self.first)

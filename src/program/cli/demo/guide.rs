@@ -18,6 +18,8 @@ pub(super) struct Guide<'a> {
     /// The shared secret for RADIUS.
     pub(super) secret: &'a str,
     pub(super) users: &'a [DemoUser; 6],
+    /// The code with which frank enrols.
+    pub(super) invitation: &'a str,
     /// Where carol's app keeps its key.
     pub(super) phone_file: &'a Path,
     /// The URL that accepts the keys that erin presses in a call.
@@ -37,7 +39,9 @@ impl Guide<'_> {
         for (number, node) in (1..).zip(self.nodes) {
             nodes += &format!("{}\n", addresses(number, node)?.trim_end());
         }
-        let [DemoUser { name, password, key, .. }, ..] = self.users;
+        let [DemoUser { name, password, key, .. }, .., frank] = self.users;
+        let DemoUser { name: new, password: new_password, .. } = frank;
+        let invitation = self.invitation;
         let key = key.as_deref().unwrap_or_default();
         let experiments = match self.about_sites {
             Some(_) => "site failover, offline mode",
@@ -54,6 +58,7 @@ impl Guide<'_> {
              \x20 Username  {name}\n\
              \x20 Password  {password}\n\
              \x20 Passcode  oathtool --totp -b {key}   # or use an authenticator app\n\n\
+             Enrol in the portal as {new}: password {new_password}, invitation code {invitation}\n\n\
              All users, secrets and examples (RADIUS, LDAP, push, SMS, voice, {experiments}):\n\
              \x20 {file}\n\n\
              SMS and voice calls appear below. Ctrl-C stops the demo."
@@ -101,18 +106,21 @@ impl Guide<'_> {
     fn in_browser(&self) -> Result<String, Failure> {
         let (portal, wiki) = (self.first_node()?.local_url()?, self.wiki_url);
         let [alice, .., frank] = self.users;
+        let invitation = self.invitation;
         let DemoUser { name: new, password: new_password, .. } = frank;
         let DemoUser { name: owner, password: owner_password, key: owner_key, .. } = alice;
         let owner_key = owner_key.as_deref().unwrap_or_default();
         Ok(format!(
             "BROWSER\n\n\
              In a browser on this computer, {portal} is the user portal, where users manage their\n\
-             methods. Sign in as {new} with the password {new_password} to enrol a first method.\n\n\
+             methods. Sign in as {new} with the password {new_password} to enrol a first method.\n\
+             The portal then asks for his invitation code: {invitation}\n\n\
              {portal}/admin is the admin console.\n\
              Its owner is {owner}, with the password {owner_password} and this passcode:\n\n\
              \x20 oathtool --totp -b {owner_key}\n\n\
              {wiki} is a web application that uses OpenID Connect.\n\
-             Sign in there as {owner} (use a new passcode) or as {new}.\n\n"
+             Sign in there as {owner} (use a new passcode) or as {new}. A browser has one user, so use a\n\
+             private window for the second one.\n\n"
         ))
     }
 

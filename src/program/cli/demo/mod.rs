@@ -40,8 +40,8 @@ use crate::logging;
 use crate::node::{self, Naming};
 use watchword_api::{
     AddAdministrator, AddApplication, AddCodes, AddJoinToken, AddToken, AddUser, ClientSpec,
-    CodesSpec, DeviceKind, DeviceSpec, GrantView, InvitationSpec, InviteUser, ShowStatus,
-    TokenSpec, UserSpec,
+    CodesSpec, DeviceKind, DeviceSpec, EditUser, GrantView, InvitationSpec, InviteUser, ShowStatus,
+    TokenSpec, UserEdit, UserSpec,
 };
 use watchword_base::clock;
 use watchword_base::port_reservation::ReservedPort;
@@ -195,10 +195,11 @@ pub(super) fn run(args: DemoArgs) -> Done {
     let secret = random_word()?;
     let connection = Connection::open_node(&first.config)?;
     let users = populate(&connection, &secret)?;
-    let [_, bob, carol, dave, erin, _] = &users;
+    let [_, bob, carol, dave, erin, frank] = &users;
     let by_ldap = ldap::add(&connection, &first.config, bob)?;
     let phone = dir.join("phone.json");
     enrol_phone(&connection, carol, &first.config, &phone)?;
+    let invitation = invite(&connection, frank, InvitationSpec::AS_SET)?;
     let address = listener.local_addr()?;
     let phones = Phones::add(&connection, full, [dave, erin], listener)?;
     let keys = phones.keys()?;
@@ -218,6 +219,7 @@ pub(super) fn run(args: DemoArgs) -> Done {
         nodes: full,
         secret: &secret,
         users: &users,
+        invitation: &invitation,
         phone_file: &phone,
         keypad_url: &keys,
         ldap_command: &by_ldap,
@@ -403,9 +405,12 @@ fn populate(node: &Connection, secret: &str) -> Result<[DemoUser; 6], Failure> {
     let owner = GrantView { role: "owner".to_owned(), groups: Vec::new() };
     node.call(AddAdministrator { user: alice.name.to_owned(), body: owner })?;
     let bob = add_user(node, "bob", Some(DeviceKind::Hotp))?;
-    let [carol, dave, erin, frank] =
-        ["carol", "dave", "erin", "frank"].map(|name| add_user(node, name, None));
-    Ok([alice, bob, carol?, dave?, erin?, frank?])
+    // She gets her password with her app.
+    let carol = DemoUser { name: "carol", password: random_word()?, key: None, code: None };
+    let body = UserSpec { username: carol.name.to_owned(), ..UserSpec::default() };
+    node.call(AddUser { body })?;
+    let [dave, erin, frank] = ["dave", "erin", "frank"].map(|name| add_user(node, name, None));
+    Ok([alice, bob, carol, dave?, erin?, frank?])
 }
 
 fn add_user(
@@ -429,25 +434,32 @@ fn add_user(
     Ok(DemoUser { name, password, key, code: None })
 }
 
-/// Gives `user` an app: the command-line phone, with its key in `file`.
+/// Returns the code of an invitation for `user`.
+fn invite(node: &Connection, user: &DemoUser, seconds: u64) -> Result<String, Failure> {
+    let body = InvitationSpec { seconds, mail: false, replaces: None, choose_password: false };
+    Ok(node.call(InviteUser { user: user.name.to_owned(), body })?.code)
+}
+
+/// Gives `user` an app: the command-line phone, with its key in `file`. Her password follows, because the
+/// app takes only the code of a user who has none.
 fn enrol_phone(
     node: &Connection,
     user: &DemoUser,
     config: &Config,
     file: &Path,
 ) -> Result<(), Failure> {
-    let spec = InvitationSpec { seconds: 60, mail: false, replaces: None, choose_password: false };
-    let invitation = node.call(InviteUser { user: user.name.to_owned(), body: spec })?;
     let https =
         config.https.as_ref().ok_or_else(|| Failure::new("no HTTPS address is configured"))?;
     phone_app::enrol(ActivateArgs {
-        code: invitation.code,
+        code: invite(node, user, 60)?,
         server: Some(format!("https://{}", https.listen)),
         trust: NodeTrustArgs { ca_file: https.certificate_file.clone(), fingerprints: Vec::new() },
         label: "demo".to_owned(),
         file: file.to_owned(),
-    })
-    .map(drop)
+    })?;
+    let body = UserEdit { password: Some(user.password.clone()), ..UserEdit::default() };
+    node.call(EditUser { user: user.name.to_owned(), body })?;
+    Ok(())
 }
 
 /// Quotes a path for the shell, if necessary.

@@ -156,6 +156,7 @@ impl Member {
             Kind::Pass => codes = vec![issue_pass(at, name).await; 4],
             Kind::ExpiredPin => at.set_temporary_pin(name, PIN).await,
             Kind::Passkey => {
+                at.open_enrolment().await;
                 let session = at.sign_in(portal_sign_in(name)).await;
                 Authenticator::synced(1).enrol(at, &session).await;
             }

@@ -57,6 +57,8 @@ fn the_list_asks_whether_a_password_is_enough_to_enrol() {
             let portal = api::ShowApplication { name: "portal".to_owned() };
             at.perform(portal).await.done().record.exempt
         };
+        assert_eq!(step(&at, SelfEnrolment).await.state, Done);
+        at.open_enrolment().await;
         assert_eq!(step(&at, SelfEnrolment).await.state, Open);
         tab.open("/setup/self-enrolment").await;
         press(&mut tab, "Save", &[("way", "password")]).await;

@@ -21,7 +21,7 @@ fn the_link_makes_an_owner_who_is_signed_in_and_needs_the_app_from_then_on() {
         let mut tab = open(&at, &link).await;
         let used = passcode(&at, &tab).await;
         tab.go(claim(&at, &tab, "ann").await).await;
-        assert_eq!(heading(&tab), "Get started: 12 steps remaining", "{}", tab.page.text());
+        assert_eq!(heading(&tab), "Get started: 11 steps remaining", "{}", tab.page.text());
         assert_eq!(administrators(&at).await, ["ann"]);
         let url = at.perform(api::ListSettings {}).await.done().settings;
         let url = url.into_iter().find(|setting| setting.key == "app.url").expect("a setting");

@@ -21,7 +21,11 @@ fn a_step_is_done_when_it_has_worked_and_not_when_it_is_saved() {
     flow(async |at| {
         let mut tab = owner(&at).await;
         let steps = at.perform(api::ShowSetup {}).await.done().all_steps();
-        assert!(steps.len() == 12 && steps.iter().all(|step| step.state == Open), "{steps:?}");
+        let begun = steps.iter().filter(|step| step.state != Open).map(|step| step.kind);
+        assert_eq!(
+            (steps.len(), Vec::from_iter(begun)),
+            (12, vec![api::SetupStepKind::SelfEnrolment])
+        );
 
         at.directory(|_, _| None).await;
         assert_eq!(step(&at, Directory).await.state, Begun);
@@ -57,13 +61,13 @@ fn a_step_is_done_when_it_has_worked_and_not_when_it_is_saved() {
         assert_eq!(vpn.login("jo", PASSWORD).await, Accepted);
         assert_eq!(step(&at, SignIn).await.state, Begun, "a bypass is no second factor");
         tab.open("/").await;
-        assert_eq!(heading(&tab), "Get started: 8 steps remaining");
+        assert_eq!(heading(&tab), "Get started: 7 steps remaining");
 
         assert_eq!(vpn.login("jo", &jo.both(1)).await, Accepted);
         assert_eq!(step(&at, SignIn).await.state, Done);
         tab.open("/").await;
         let text = tab.page.text();
-        assert!(text.contains("Recent sign-ins") && text.contains("7 steps remaining"), "{text}");
+        assert!(text.contains("Recent sign-ins") && text.contains("6 steps remaining"), "{text}");
     });
 }
 
@@ -96,7 +100,7 @@ fn the_list_can_be_hidden_and_each_of_its_buttons_leads_to_a_page() {
         tab.open("/setup").await;
         send(&mut tab, &[]).await;
         tab.open("/").await;
-        assert_eq!(heading(&tab), "Get started: 12 steps remaining");
+        assert_eq!(heading(&tab), "Get started: 11 steps remaining");
     });
 }
 

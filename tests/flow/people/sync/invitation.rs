@@ -3,12 +3,17 @@
 use watchword_api::{AlertKind, CountPeople, RuleSpec};
 
 use super::{MOMENT, add_source, alerts, audited, hire, run};
-use crate::harness::{Outcome as _, Scene, assert_says, flow, minutes, press};
+use crate::harness::{Outcome as _, Scene, assert_says, flow, minutes, press, text};
 
 const URL: &str = "https://mfa.example.org";
 
 async fn add_inviting_source(at: &Scene) {
     add_source(at, "corp", RuleSpec { invite: true, ..RuleSpec::default() }).await;
+    use_directory_in_portal(at).await;
+}
+
+async fn use_directory_in_portal(at: &Scene) {
+    at.edit_client("portal", |it| it.first_factor = text("local,corp")).await.done();
 }
 
 fn addresses(count: u16) -> Vec<String> {
@@ -73,6 +78,7 @@ fn a_help_desk_whose_mail_fails_has_invited_nobody_until_it_takes_a_code() {
         let mut tab = at.console("ann", "owner", &[]).await;
         hire(&at, 1);
         add_source(&at, "corp", RuleSpec::default()).await;
+        use_directory_in_portal(&at).await;
         run(&at).await;
         at.cut("mail");
         tab.open("/people/named/p0").await;
@@ -119,5 +125,22 @@ fn a_refused_address_holds_up_nobody_and_its_correction_gets_the_invitation() {
         run(&at).await;
         at.wait(2 * MOMENT).await;
         assert_eq!(server.recipients(), addresses(8));
+    });
+}
+
+#[test]
+fn invitations_wait_with_an_alert_until_the_portal_can_check_the_password() {
+    flow(async |at| {
+        at.set("app.url", URL).await;
+        let server = at.mail_server().await;
+        hire(&at, 1);
+        add_source(&at, "corp", RuleSpec { invite: true, ..RuleSpec::default() }).await;
+        run(&at).await;
+        at.wait(MOMENT).await;
+        let alert = alerts(&at, AlertKind::Invitations).await.concat();
+        assert!(alert.contains("primary authentication") && server.mails().is_empty(), "{alert}");
+        use_directory_in_portal(&at).await;
+        at.wait(MOMENT).await;
+        assert_eq!(server.recipients(), addresses(1));
     });
 }

@@ -108,6 +108,8 @@ fn the_script_has_every_form_of_the_portal() {
         assert!(posted.remove("/verify"));
         // This one is for a user without a password. See `people::guest`.
         assert!(posted.remove("/sign-in/first-password"));
+        // This one is for a user without a method. See `web::session::first_method`.
+        assert!(posted.remove("/sign-in/request-invitation"));
         let known: BTreeSet<_> = script::cases().into_iter().map(|case| case.route).collect();
         assert_eq!(posted, known, "add the form to tests/flow/portal/forms/script.txt");
     });

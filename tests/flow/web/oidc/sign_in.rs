@@ -79,6 +79,7 @@ fn acr_is_phishing_resistant_only_after_a_passkey_and_only_if_that_is_wanted() {
         app.at.user("ann").with_password(PASSWORD).await;
         let (username, password) = ("ann".into(), text(PASSWORD));
         let at_portal = SignIn { username, password, portal: true, ..SignIn::default() };
+        app.at.open_enrolment().await;
         key.enrol(&app.at, &app.at.sign_in(at_portal).await).await;
         // A phished password could have enrolled it, so it proves nothing until it has waited.
         let mut early = app.at.web_tab();

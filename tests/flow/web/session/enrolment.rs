@@ -6,7 +6,7 @@ use watchword_base::clock;
 use watchword_core::factor::{Algorithm, Generator, totp};
 
 use super::*;
-use crate::harness::{Outcome as _, flow, flow_of_three, minutes};
+use crate::harness::{flow, flow_of_three, minutes};
 
 const SET_UP: &str = "Set it up now";
 
@@ -16,7 +16,7 @@ async fn passcode(at: &Scene, key: &[u8]) -> String {
 }
 
 /// Adds an authenticator in the portal, and follows the link back. Returns its key.
-async fn add_authenticator(at: &Scene, tab: &mut WebTab) -> Vec<u8> {
+pub(super) async fn add_authenticator(at: &Scene, tab: &mut WebTab) -> Vec<u8> {
     tab.assert_says("Choose a method");
     tab.press("Continue", &[("kind", "authenticator")]).await;
     let key = tab.page.all("input").into_iter().find(|input| input.get("name") == "key");
@@ -41,6 +41,7 @@ async fn follow(tab: &mut WebTab, label: &str) {
 #[ignore = "slow"]
 fn a_newcomer_types_the_password_once_and_comes_back_with_a_method() {
     flow_of_three(async |at| {
+        at.open_enrolment().await;
         at.user("jo").with_password(PASSWORD).await;
         let (wiki, mut tab) = (Application::add(&at, "wiki", |_| {}).await, at.web_tab());
         tab.open(&wiki.link()).await;
@@ -62,6 +63,7 @@ fn a_newcomer_types_the_password_once_and_comes_back_with_a_method() {
 #[ignore = "slow"]
 fn a_double_click_leads_to_the_portal_as_one_click_does() {
     flow_of_three(async |at| {
+        at.open_enrolment().await;
         at.user("jo").with_password(PASSWORD).await;
         let (wiki, mut tab) = (Application::add(&at, "wiki", |_| {}).await, at.web_tab());
         tab.open(&wiki.link()).await;
@@ -74,6 +76,7 @@ fn a_double_click_leads_to_the_portal_as_one_click_does() {
 #[test]
 fn a_session_is_no_password_at_the_portal() {
     flow(async |at| {
+        at.open_enrolment().await;
         at.user("jo").with_password(PASSWORD).await;
         let (wiki, canteen) =
             (Application::add(&at, "wiki", |_| {}).await, Application::canteen(&at).await);
@@ -113,10 +116,9 @@ fn the_portal_keeps_its_rules_for_somebody_who_comes_from_an_application() {
         tab.type_passcode(&alice, 0).await;
         tab.assert_says("Choose a method");
 
-        at.edit_client("portal", |it| it.exempt = text("none")).await.done();
         let mut tab = arrive("jo").await;
         tab.press(SET_UP, &[]).await;
-        tab.assert_says("Contact your help desk.");
+        tab.assert_says("Ask your help desk for an invitation.");
 
         at.set("portal.open", "0").await;
         let tab = arrive("jo").await;

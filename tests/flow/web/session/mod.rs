@@ -2,7 +2,10 @@
 
 mod campaign;
 mod enrolment;
+mod first_method;
+mod lost_phone;
 mod one_session;
+mod one_user;
 mod pages;
 mod passkey_policy;
 mod step_up;

@@ -126,6 +126,7 @@ fn administrators_must_use_security_keys() {
             ("other", Authenticator::attested(4, &maker, [0xcd; 16])),
             ("synced", Authenticator::synced(5)),
         ];
+        at.open_enrolment().await;
         for (name, key) in keys {
             at.user(name).with_password(PASSWORD).await;
             key.enrol(&at, &at.sign_in(at_portal(name)).await).await;
@@ -226,6 +227,7 @@ fn passkey_that_becomes_synced_works_except_where_it_must_be_device_bound() {
         at.user("jo").with_password(PASSWORD).await;
         let before = Authenticator::device_bound(1);
         let after = Authenticator::synced(1);
+        at.open_enrolment().await;
         before.enrol(&at, &at.sign_in(at_portal("jo")).await).await;
         if !at.is_upgraded() {
             assert!(by_passkey(&at, at_portal("jo"), after).await.is_some());

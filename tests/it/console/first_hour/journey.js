@@ -90,7 +90,7 @@ const steps = {
     await me.look('first-owner');
     const [key] = await me.read('#key');
     await fill(me, { Username: 'jo-owner', Password: OWNER_PASSWORD, 'Confirm password': OWNER_PASSWORD, Passcode: passcode(key) });
-    await click(me, 'Create owner', 'Get started: 12 steps remaining', 'empty-list');
+    await click(me, 'Create owner', 'Get started: 11 steps remaining', 'empty-list');
     await colleague.open(link);
     await colleague.see('An owner already exists');
     await colleague.look('link-used');
@@ -157,9 +157,7 @@ const steps = {
     await ticked(me, 'Alert recipients');
   },
 
-  async 'require an invitation'({ me }) {
-    await click(me, 'Choose (Self-enrolment)', 'Invitation required');
-    await click(me, 'Save', 'Self-enrolment saved');
+  async 'an invitation is required'({ me }) {
     await ticked(me, 'Self-enrolment');
   },
 

@@ -205,6 +205,8 @@ pub(super) fn logs_in_at_openldap(node: &Node, typed: &str, account: &str, count
 
 /// Starts a mail server, and lets the node send invitations through it.
 pub(super) fn with_mail(node: &Node) -> Mailbox {
+    // The portal does not ask the directory here.
+    node.cli(&["settings", "set", "invitation.needs_password", "0"]).done();
     let mailbox = Mailbox::start();
     crate::delivery::mail::add_mail(node, &mailbox);
     node.cli(&["settings", "set", "app.url", "https://mfa.example.org"]).done();

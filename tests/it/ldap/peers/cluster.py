@@ -104,6 +104,7 @@ class Person:
         self.passcodes = run("oathtool", "--hotp", "--base32", "--window=200", key).split()
         self.wrong_passcode = next(code for code in (f"{n:06}" for n in range(999)) if code not in self.passcodes)
         if app:
+            cluster.cli("settings", "set", "invitation.needs_password", "0")
             code = cluster.json("device", "invite", name)["code"]
             self.phone("activate", code, "--server", f"https://{NODES[0]}:8443", "--ca-file", AUTHORITY)
         cluster.settle()

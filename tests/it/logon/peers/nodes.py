@@ -109,6 +109,7 @@ class Person:
         if "sms" in methods:
             nodes.cli("device", "add", name, "phone", "--number", "+493022730000", "--by", "text")
         if "app" in methods:
+            nodes.cli("settings", "set", "invitation.needs_password", "0")
             code = nodes.json("device", "invite", name)["code"]
             self.phone("activate", code, "--server", f"https://{ADDRESSES[1]}:8443", "--ca-file", AUTHORITY)
 

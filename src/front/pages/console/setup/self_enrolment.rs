@@ -23,7 +23,7 @@ async fn choose(cx: ConsoleRequest) -> PageResult {
     let deadline =
         now.unenrolled_until.as_deref().filter(|day| *day != PolicyExemptions::NO_DEADLINE);
     let ways = [
-        ("invitation", "Invitation required", "Recommended. Users need a link or a code, too."),
+        ("invitation", "Invitation required", "Recommended. Users can request one by email."),
         ("password", "Password only, until a deadline", "Later, an invitation is required."),
     ];
     let fields = [
