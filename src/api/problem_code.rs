@@ -72,6 +72,7 @@ problem_codes! {
     PasswordTooShort = "password_too_short": "The new password is too short. The min value gives the minimum length, if known.";
     PasswordTooLong = "password_too_long": "The new password is too long.";
     PasswordTooSimple = "password_too_simple": "The new password does not meet the complexity requirements.";
+    PasswordGuessable = "password_guessable": "The new password is common or easy to guess.";
     PasswordReused = "password_reused": "The password was used before.";
     PasswordTooRecent = "password_too_recent": "The current password has not reached its minimum age.";
     PasswordNotAllowed = "password_not_allowed": "The new password does not meet the password policy requirements.";

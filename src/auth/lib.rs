@@ -83,6 +83,7 @@ pub use factor::passkey_site::{PagePorts, PasskeySite};
 pub use factor::password::{
     HashError, PasswordVerifierPool, check_hash, hash_password, is_hash_of_nothing,
 };
+pub use factor::password_strength::PasswordOwner;
 pub use factor::pin::PinError;
 pub use gateway::{
     AccountingQueue, DrillWatch, FirstRequest, GatewayMonitor, LatestRequests, QueueFull,

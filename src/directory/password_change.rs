@@ -31,7 +31,12 @@ pub enum NewPasswordError {
     /// It is too long.
     #[error("This password is too long. Choose a shorter one.")]
     TooLong,
-    /// It is easy to guess.
+    /// It is a common password, or close to one.
+    #[error(
+        "This password is common or easy to guess. Choose another, such as several unrelated words."
+    )]
+    Guessable,
+    /// It has too few kinds of character, or a name of its user.
     #[error(
         "This password is too simple. Mix upper and lower case, numbers and symbols, and leave out your name."
     )]
@@ -66,7 +71,7 @@ impl NewPasswordError {
         match self {
             Self::ShorterThan(_) | Self::TooShort => "too short",
             Self::TooLong => "too long",
-            Self::TooSimple => "too simple",
+            Self::TooSimple | Self::Guessable => "too simple",
             Self::UsedBefore => "used before",
             Self::TooRecent => "too recent",
             Self::NotAllowed => "not allowed",

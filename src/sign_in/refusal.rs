@@ -160,6 +160,9 @@ fn text_for(problem: &Problem) -> Option<&'static str> {
             english("This password is too short. Use at least {min} characters.")
         }
         PasswordTooShort => english("This password is too short. Choose a longer one."),
+        PasswordGuessable => english(
+            "This password is common or easy to guess. Choose another, such as several unrelated words.",
+        ),
         PasswordTooLong => english("This password is too long. Choose a shorter one."),
         PasswordTooSimple => english(
             "This password is too simple. Mix upper and lower case, numbers and symbols, and leave out your name.",

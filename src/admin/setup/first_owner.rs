@@ -100,6 +100,7 @@ impl Admin {
         check_passcode(&state, &token, &key, &spec.passcode)?;
         let (username, password) = (spec.username.clone(), Some(spec.password.clone()));
         let user = UserSpec { username, password, ..UserSpec::default() };
+        self.check_first_password(&user).await?;
         let user: AddUser = match self.addition(&state, user, vec![device], false).await {
             Ok((_, Command::AddUser(user))) => user,
             Ok(_) => return Err(AdminError::UnexpectedResult),

@@ -56,8 +56,9 @@ use super::user::name::{NewNames, new_names, shown_name};
 use super::{Admin, AdminError, Handler};
 use crate::record_version::versioned;
 use crate::search::is_unreachable;
+use crate::self_service::password::field_error;
 use crate::sync::handler::user_source_view;
-use watchword_auth::check_hash;
+use watchword_auth::{PasswordOwner, check_hash};
 use watchword_base::{clock, compiled_here};
 use watchword_delivery::is_mail_address;
 use watchword_keys::Owner;
@@ -67,6 +68,7 @@ use watchword_radius::mschap::NtHash;
 impl Handler<api::AddUser> for Admin {
     async fn handle(&self, op: api::AddUser) -> Result<UserView, AdminError> {
         let state = self.state_for(api::AddUser::NEEDS).await?;
+        self.check_first_password(&op.body).await?;
         let (id, command) = self.addition(&state, op.body, Vec::new(), false).await?;
         self.propose(command).await?;
         self.user_by_id(id).await
@@ -123,6 +125,14 @@ impl Handler<api::EditUser> for Admin {
         let method = method.as_deref().map(parse_method).transpose()?;
         if let Some(Some(method)) = method {
             check_method(&state, record, method)?;
+        }
+        if let Some(password) = &password {
+            let owner = PasswordOwner {
+                username: username.as_deref().unwrap_or(record.name.as_str()),
+                full_name: full_name.as_deref().unwrap_or(&record.profile.full_name),
+                mail: mail.as_deref().unwrap_or(&record.profile.mail),
+            };
+            self.check_chosen_password(password, owner).await?;
         }
         let renamed = username.as_deref().map(|name| shown_name(&state, id, name));
         let old_end = record.profile.valid_until;
@@ -249,6 +259,23 @@ impl Admin {
             enabled: !spec.disabled,
             devices: Vec::new(),
         })
+    }
+
+    /// Checks the password that somebody has chosen for a new user. Imports keep the passwords that users have.
+    pub(crate) async fn check_first_password(&self, spec: &UserSpec) -> Result<(), AdminError> {
+        let UserSpec { username, full_name, mail, password: Some(password), .. } = spec else {
+            return Ok(());
+        };
+        self.check_chosen_password(password, PasswordOwner { username, full_name, mail }).await
+    }
+
+    async fn check_chosen_password(
+        &self,
+        password: &str,
+        owner: PasswordOwner<'_>,
+    ) -> Result<(), AdminError> {
+        check_password_length(password)?;
+        self.logins.check_password_strength(password, owner).await?.map_err(field_error)
     }
 
     /// Hashes a password on a blocking thread and seals the hash for its user; the NT hash too, if

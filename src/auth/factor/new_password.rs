@@ -1,24 +1,17 @@
 //! New local passwords: which ones a user may choose, and how they are stored.
 
-use std::collections::BTreeSet;
-
 use watchword_core::command::NewPassword;
 use watchword_core::factor::PASSWORD_BYTES;
 use watchword_core::id::UserId;
 use watchword_core::normalize::{composed, plain};
-use watchword_core::user::{Password, User};
+use watchword_core::user::{Password, Profile, User};
 use watchword_directory::NewPasswordError;
 use watchword_keys::Owner;
 use watchword_radius::mschap::NtHash;
 use zeroize::Zeroizing;
 
 use crate::factor::credential_split::password_forms;
-use crate::{Error, Logins, hash_password};
-
-/// A password with fewer different characters is a pattern, such as `12121212`.
-const DIFFERENT_CHARACTERS_MIN: usize = 5;
-/// A shorter name may be part of a password by chance.
-const NAME_CHARACTERS_MIN: usize = 4;
+use crate::{Error, Logins, PasswordOwner, hash_password};
 
 impl Logins {
     /// Hashes and seals a password for the log; the NT hash too, if it is for MS-CHAPv2.
@@ -55,8 +48,15 @@ impl Logins {
         new: &str,
     ) -> Result<Result<NewPassword, NewPasswordError>, Error> {
         let length_min = self.cluster.look(|state| state.settings().password_length_min());
-        let checked = check_form(new).and_then(|()| check_rules(new, user, length_min));
-        if let Err(error) = checked {
+        if let Err(error) = check_form(new) {
+            return Ok(Err(error));
+        }
+        if (new.chars().count() as u64) < length_min {
+            return Ok(Err(NewPasswordError::ShorterThan(length_min)));
+        }
+        let Profile { full_name, mail, .. } = &*user.profile;
+        let owner = PasswordOwner { username: user.name.as_str(), full_name, mail };
+        if let Err(error) = self.check_password_strength(new, owner).await? {
             return Ok(Err(error));
         }
         if let Some(present) = present
@@ -94,16 +94,4 @@ pub(crate) fn check_form(password: &str) -> Result<(), NewPasswordError> {
     } else {
         Ok(())
     }
-}
-
-fn check_rules(password: &str, user: &User, length_min: u64) -> Result<(), NewPasswordError> {
-    if (password.chars().count() as u64) < length_min {
-        return Err(NewPasswordError::ShorterThan(length_min));
-    }
-    let lower = Zeroizing::new(password.to_lowercase());
-    let names = format!("{} {}", user.name.as_str(), user.profile.full_name).to_lowercase();
-    let mut names = names.split(|one: char| !one.is_alphanumeric());
-    let is_simple = lower.chars().collect::<BTreeSet<_>>().len() < DIFFERENT_CHARACTERS_MIN
-        || names.any(|name| name.chars().count() >= NAME_CHARACTERS_MIN && lower.contains(name));
-    if is_simple { Err(NewPasswordError::TooSimple) } else { Ok(()) }
 }

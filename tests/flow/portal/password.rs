@@ -83,6 +83,8 @@ fn a_temporary_password_is_replaced_after_the_second_factor_at_any_node() {
             ("too short", "at least 10 characters"),
             ("121212121212", "too simple"),
             ("I am Joan, hello", "too simple"),
+            ("password123", "easy to guess"),
+            ("Watchword2020!", "easy to guess"),
             (OLD, "used this password before"),
             (long.as_str(), "too long"),
             ("with a\nline break", "not allowed"),
@@ -252,5 +254,22 @@ fn passwords_are_changed_only_after_an_upgrade_and_if_the_settings_allow_it() {
         }
         change(&at, &secret, OLD, NEW).await.refused();
         assert_eq!(make_temporary(&at).await.is_ok(), at.is_upgraded());
+    });
+}
+
+#[test]
+fn administrators_cannot_choose_a_guessable_password_but_an_imported_one_works() {
+    flow(async |at| {
+        let vpn = at.client("vpn").await;
+        let kim = at.user("kim").with_mschap("password123").with_hotp().await;
+        assert_eq!(vpn.login("kim", &kim.both(0)).await, Accepted);
+        for (password, why) in [("Password123!", "easy to guess"), ("kim-is-great-1", "your name")]
+        {
+            let refusal = at.edit_user("kim", |it| it.password = text(password)).await.refused();
+            assert!(refusal.contains(why), "{refusal}");
+            let username = "kim.lee".to_owned();
+            let body = api::UserSpec { username, password: text(password), ..Default::default() };
+            assert!(at.perform(api::AddUser { body }).await.refused().contains(why));
+        }
     });
 }
