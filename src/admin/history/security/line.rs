@@ -54,7 +54,7 @@ impl Line {
         Self { gap, view, set: None }
     }
 
-    /// Whether it is the portal's exemption without an end, which every new cluster has.
+    /// Whether it is the portal's exemption without an end, which was the default up to 1.1.
     pub(super) fn is_default(&self) -> bool {
         self.gap == Gap::Rule(PORTAL, Exception::Unenrolled) && self.view.expires.is_none()
     }

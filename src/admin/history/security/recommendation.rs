@@ -11,7 +11,9 @@ use watchword_api::{
 };
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::OWNER;
-use watchword_core::client::{CONSOLE, CONSOLE_NAME, Client, ClientKind, PORTAL_NAME, Requirement};
+use watchword_core::client::{
+    CONSOLE, CONSOLE_NAME, Client, ClientKind, PORTAL, PORTAL_NAME, Requirement,
+};
 use watchword_core::factor::Factor;
 use watchword_core::id::{ClientId, UserId};
 use watchword_core::login::access::{Origin, Situation};
@@ -194,7 +196,7 @@ impl Review {
         }
         review.note(Code::WideTrustedNetwork, High, wide_networks(lines));
         review.note(Code::PermanentExceptions, Medium, permanent_exceptions(lines));
-        review.note(Code::PasswordEnrolment, Low, password_enrolment(lines));
+        review.note(Code::PasswordEnrolment, Low, password_enrolment(state, lines));
         review.note(Code::UnsignedRadius, Medium, unsigned_radius(state));
         review.note(Code::SecurityQuestions, Medium, security_questions(state));
         review.note(Code::LdapWithoutTls, Medium, ldap_without_tls(state));
@@ -396,11 +398,20 @@ fn is_standing(line: &Line) -> bool {
     }
 }
 
-fn password_enrolment(lines: &[Line]) -> Option<Failure> {
-    lines.iter().any(Line::is_default).then(|| Failure {
-        finding: "A password is enough to enrol the first method".to_owned(),
+fn password_enrolment(state: &State, lines: &[Line]) -> Option<Failure> {
+    let networks = state.settings().enrolment_networks();
+    let is_open = lines.iter().any(|line| line.gap == Gap::Rule(PORTAL, Exception::Unenrolled));
+    let (scope, remedy) = if is_open {
+        (String::new(), Remedy::edit_application(PORTAL_NAME, &[("exempt", "none")]))
+    } else if networks.is_empty() {
+        return None;
+    } else {
+        (format!(" from {networks}"), Remedy::edit_setting("enrolment.networks"))
+    };
+    Some(Failure {
+        finding: format!("A password is enough to enrol the first method{scope}"),
         why: "Anyone who steals the password of an unenrolled user can enrol. Use invitations instead.",
-        remedy: Remedy::edit_application(PORTAL_NAME, &[("exempt", "none")]),
+        remedy,
     })
 }
 
