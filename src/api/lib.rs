@@ -33,6 +33,7 @@ pub use client::{CallError, Client, Transport};
 pub use cluster::join_command::NewNode;
 pub use cluster::lease_wording::{ALONE_PRICE, RECLAIM_RISK, lost_leases_note};
 pub use cluster::site::{SiteAdvice, SiteAdviceKind, SiteView, SurvivalView};
+pub use cluster::upgrade_effect::{UpgradeEffect, UpgradeEffectCode};
 pub use common::{DryRun, NoFields, Versioned, WAIT_SECONDS_MAX, Wait};
 pub use freshness::{BACKGROUND, LAST_STATE, LAST_STATE_ALLOWED, PAGE, STATE_AGE, state_age};
 pub use gateway::disconnect_rule::*;

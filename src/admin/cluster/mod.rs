@@ -16,5 +16,6 @@ pub(crate) mod rekey;
 pub(crate) mod site;
 pub(crate) mod status;
 pub(crate) mod upgrade;
+mod upgrade_effect;
 pub(crate) mod upgrade_schedule;
 pub(crate) mod witness;

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use watchword_core::node::NodeId;
 use zeroize::Zeroizing;
 
+use crate::UpgradeEffect;
 use crate::operation::operations;
 use crate::wire::{Download, Json};
 
@@ -120,6 +121,9 @@ pub struct Postponement {
 /// What finishing the upgrade takes away.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct UpgradePreview {
+    /// The defaults that change, each with whom it affects.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub effects: Vec<UpgradeEffect>,
     /// The users who are in an Active Directory security group only through a distribution group. The first
     /// sync at feature level 5 removes these memberships.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

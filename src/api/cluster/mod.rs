@@ -9,3 +9,4 @@ pub(crate) mod maintenance;
 pub(crate) mod member;
 pub(crate) mod site;
 pub(crate) mod status;
+pub(crate) mod upgrade_effect;

@@ -5,6 +5,7 @@ use watchword_core::format::FEATURE_LEVEL;
 
 use crate::harness::{
     Outcome as _, Scene, assert_says, days, flow_at_level, flow_of_three_at_level, minutes, press,
+    text,
 };
 
 const PREVIOUS: u32 = FEATURE_LEVEL - 1;
@@ -58,6 +59,38 @@ fn only_an_owner_postpones_the_upgrade() {
         assert_eq!(check(&at).await, PREVIOUS);
         at.skip(days(1)).await;
         assert_eq!(check(&at).await, FEATURE_LEVEL);
+    });
+}
+
+#[test]
+fn preview_names_whom_each_changed_default_affects() {
+    flow_at_level(PREVIOUS, async |at| {
+        at.mail_server().await;
+        at.set("app.url", "https://mfa.example.org").await;
+        for name in ["mailed", "unreached"] {
+            at.user(name).with_password("correct horse").await;
+        }
+        at.edit_user("mailed", |it| it.mail = text("mailed@example.org")).await.done();
+        at.user("gone").with_hotp().await;
+        let seconds = Some(days(90).as_secs());
+        let body = api::BlockSpec { reason: "left".to_owned(), seconds, until_unblocked: false };
+        at.perform(api::BlockUser { user: "gone".to_owned(), body }).await.done();
+        let mut tab = at.console("olga", "owner", &[]).await;
+
+        let effects = at.perform(api::PreviewUpgrade {}).await.done().effects;
+        let effects: Vec<_> =
+            effects.iter().map(|it| format!("{}: {}", it.code, it.affected.join(", "))).collect();
+        let expected = [
+            "invitation_needed: unreached",
+            "invitation_on_request: mailed",
+            "block_stays: gone",
+            "idle_timeout: olga",
+        ];
+        assert_eq!(effects, expected);
+        tab.open("/nodes/upgrade").await;
+        assert_says(&tab, "when they may return. gone");
+        press(&mut tab, "Finish upgrade", &[]).await;
+        assert!(at.perform(api::PreviewUpgrade {}).await.done().effects.is_empty());
     });
 }
 

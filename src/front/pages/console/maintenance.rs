@@ -3,7 +3,8 @@
 use axum::routing::get;
 use watchword_api::{
     FinishUpgrade, NodeRelease, POSTPONEMENT_DAYS_MAX, PostponeUpgrade, Postponement,
-    PreviewUpgrade, RekeySpec, ReplaceDataKey, ShowUpgrade, UpgradeEnd, UpgradePreview,
+    PreviewUpgrade, RekeySpec, ReplaceDataKey, ShowUpgrade, UpgradeEffect, UpgradeEnd,
+    UpgradePreview,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -81,7 +82,7 @@ async fn finish_upgrade(cx: ConsoleRequest) -> PageResult {
     );
     let fields = (!realms.is_empty()).then_some(keep);
     let form = Form::new(&cx, "Finish upgrade", fields).dangerous().back(PAGE);
-    let view = View::new("Finish the upgrade?").with_all(losses(&cx).await?);
+    let view = View::new("Finish the upgrade?").with_all(consequences(&cx).await?);
     cx.ask(view.with(Card::of(Text::new(what)).with(form)), async {
         let body = UpgradeEnd { keep_realms: Some(cx.form().ticked("keep_realms")) };
         cx.call(FinishUpgrade { body }).await?;
@@ -104,16 +105,31 @@ async fn postpone_upgrade(cx: ConsoleRequest) -> PageResult {
     .await
 }
 
-/// `None`: nobody loses access.
-async fn losses(cx: &ConsoleRequest) -> Result<Option<Card>, PageError> {
-    let card = Card::new("Users who lose access");
+async fn consequences(cx: &ConsoleRequest) -> Result<Vec<Card>, PageError> {
     let Some(preview) = cx.call_if_allowed(PreviewUpgrade {}).await? else {
-        return Ok(Some(
-            card.with(Text::new("To list these users, you need permission to view users.")),
-        ));
+        let text = Text::new("To list these users, you need permission to view users.");
+        return Ok(vec![Card::new("Affected users").with(text)]);
     };
+    Ok(effects(&preview.effects).into_iter().chain(losses(&preview)).collect())
+}
+
+fn effects(effects: &[UpgradeEffect]) -> Option<Card> {
+    if effects.is_empty() {
+        return None;
+    }
+    let mut card = Card::new("Changed defaults");
+    for effect in effects {
+        card = card.with(Text::new(effect.code.explanation()));
+        card = card.with(Text::quiet(effect.affected.join(", ")));
+    }
+    Some(card)
+}
+
+/// `None`: nobody loses access.
+fn losses(preview: &UpgradePreview) -> Option<Card> {
+    let card = Card::new("Users who lose access");
     if preview.losing_access.is_empty() && preview.unchecked_sources.is_empty() {
-        return Ok(None);
+        return None;
     }
     let rows = preview.losing_access.iter().map(|loss| {
         vec![
@@ -129,9 +145,9 @@ async fn losses(cx: &ConsoleRequest) -> Result<Option<Card>, PageError> {
             Text::notice(Tone::Warn, "This list is incomplete.", sentence(&it.warning()))
         }));
     if preview.losing_access.is_empty() {
-        return Ok(Some(card));
+        return Some(card);
     }
-    Ok(Some(card.with(Text::new(UpgradePreview::EXPLANATION)).with(table)))
+    Some(card.with(Text::new(UpgradePreview::EXPLANATION)).with(table))
 }
 
 async fn rekey(cx: ConsoleRequest) -> PageResult {

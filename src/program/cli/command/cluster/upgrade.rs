@@ -118,6 +118,13 @@ fn preview(node: &Connection, view: &UpgradeView) -> UpgradePreview {
 }
 
 fn print_preview(preview: &UpgradePreview, format: FormatArgs) -> Done {
+    for effect in &preview.effects {
+        print_line(&format!("\n{}", effect.code.explanation()))?;
+        print_line(&format!("  {}", effect.affected.join(", ")))?;
+    }
+    if !preview.effects.is_empty() {
+        print_line("")?;
+    }
     if !preview.losing_access.is_empty() {
         print_line(UpgradePreview::EXPLANATION)?;
         format.print(&preview.losing_access, |losses| {

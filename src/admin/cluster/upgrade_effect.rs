@@ -1,0 +1,82 @@
+//! Finds whom the safe defaults of the newest feature level affect, before the upgrade is finished.
+
+use std::collections::BTreeSet;
+
+use watchword_api::{UpgradeEffect, UpgradeEffectCode as Code};
+use watchword_core::access::permission::Permission;
+use watchword_core::id::UserId;
+use watchword_core::state::State;
+
+/// `upgraded` is `state` after the upgrade. It reads all users, so it blocks.
+pub(super) fn effects(state: &State, upgraded: &State) -> Vec<UpgradeEffect> {
+    let mut effects = enrolment(state, upgraded);
+    effects.push(of_users(state, Code::BlockStays, state.users_with_default_block_end()));
+    effects.extend(ldap(state));
+    if upgraded.idle_minutes() != state.idle_minutes() {
+        let administrators = state.administrators().map(|(id, _)| id);
+        effects.push(of_users(state, Code::IdleTimeout, administrators));
+    }
+    let unproven = state.sources().flat_map(|(id, _)| state.users_without_permanent_id(id));
+    effects.push(of_users(state, Code::ReturnNeedsConfirmation, unproven.map(|(id, _)| id)));
+    let withheld = state.withheld_identifiers().into_iter().map(|it| it.user);
+    effects.push(of_users(state, Code::IdentifierWithheld, withheld));
+    effects.retain(|effect| !effect.affected.is_empty());
+    effects
+}
+
+/// The permission to see whom an effect concerns.
+pub(super) fn needs(code: Code) -> Permission {
+    match code {
+        Code::LdapNeedsTls | Code::LdapWindowEnds | Code::KeyHeld => Permission::SeeClients,
+        Code::IdleTimeout => Permission::SeeAdministrators,
+        Code::InvitationOnRequest
+        | Code::InvitationNeeded
+        | Code::BlockStays
+        | Code::ReturnNeedsConfirmation
+        | Code::IdentifierWithheld
+        | Code::Other => Permission::SeeUsers,
+    }
+}
+
+fn enrolment(state: &State, upgraded: &State) -> Vec<UpgradeEffect> {
+    if !state.has_open_enrolment_by_default() {
+        return Vec::new();
+    }
+    let mut on_request = Vec::new();
+    let mut by_administrator = Vec::new();
+    for (id, user) in state.users_after(None) {
+        // Administrators have always needed an invitation.
+        if user.has_enrolled || !state.is_admitted(id) || !state.grants(id).is_empty() {
+            continue;
+        }
+        if upgraded.may_request_invitation(id) {
+            on_request.push(id);
+        } else if state.activations().of_user(id, state.time()).is_none() {
+            by_administrator.push(id);
+        }
+    }
+    vec![
+        of_users(state, Code::InvitationNeeded, by_administrator),
+        of_users(state, Code::InvitationOnRequest, on_request),
+    ]
+}
+
+fn ldap(state: &State) -> [UpgradeEffect; 2] {
+    let mut needs_tls = UpgradeEffect { code: Code::LdapNeedsTls, affected: Vec::new() };
+    let mut loses_window = UpgradeEffect { code: Code::LdapWindowEnds, affected: Vec::new() };
+    for change in state.ldap_default_changes() {
+        let Some(client) = state.client(change.client) else { continue };
+        if change.needs_tls {
+            needs_tls.affected.push(client.name.to_string());
+        }
+        if change.loses_window {
+            loses_window.affected.push(client.name.to_string());
+        }
+    }
+    [needs_tls, loses_window]
+}
+
+fn of_users(state: &State, code: Code, users: impl IntoIterator<Item = UserId>) -> UpgradeEffect {
+    let names: BTreeSet<_> = users.into_iter().map(|id| state.own_name(id).to_string()).collect();
+    UpgradeEffect { code, affected: names.into_iter().collect() }
+}
