@@ -169,6 +169,8 @@ impl State {
                 || user.pin.is_some()
                 || user.link.as_ref().is_some_and(|link| !link.local_groups.is_empty())
                 || !self.grants(id).is_empty()
+                || self.exemptions_of(id).next().is_some()
+                || self.entra_links.of(id).next().is_some()
         })
     }
 

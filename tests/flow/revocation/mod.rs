@@ -32,7 +32,8 @@ const ACTS: usize = 24;
 
 #[test]
 fn revoked_access_stays_revoked_in_a_few_histories() {
-    for seed in 1..=3 {
+    // 204 and 254 have found defects.
+    for seed in [1, 2, 204, 254] {
         assert!(passes(seed).is_some(), "see above");
     }
 }
@@ -41,7 +42,7 @@ fn revoked_access_stays_revoked_in_a_few_histories() {
 #[ignore = "slow"]
 fn revoked_access_stays_revoked_in_many_histories() {
     let acts = Mutex::new(0);
-    seeds::run_all("histories", seeds::chosen(SEEDS, 4..=40), |seed| {
+    seeds::run_all("histories", seeds::chosen(SEEDS, 3..=40), |seed| {
         let Some(acknowledged) = passes(seed) else { return false };
         *acts.lock().expect("no worker panics") += acknowledged;
         true

@@ -112,6 +112,10 @@ impl Apply for ChangeUser {
         if let Some(local_groups) = local_groups {
             state.change_link(id, |link| link.local_groups = local_groups);
         }
+        // The source has already disabled this user, and must not undo an administrator's decision.
+        if change.enabled == Some(false) && user.is_leaver() && state.rules().narrows_at_once {
+            state.change_link(id, |link| link.stays_disabled = true);
+        }
         if is_shut_out {
             state.revoke(id, AccountEvent::ShutOut);
         }
