@@ -46,6 +46,7 @@ commands! {
         LinkEntraByName LoseDevice NoteAccounting NoteActivity NoteAlerts NoteBackup
         NoteCoverage NoteDownload NoteDrillRequests NoteFingerprints NoteForwarded NoteGateways
         NoteInvited NoteMailTest NoteNotified NotePasskeySynced NoteProgress NoteReportMailed
+        NoteKeyOwners
         NoteTest NoteUse NoteVerification OpenPortalSession OpenRequest OpenSession PutCampaign
         PutCertificate PutDictionary PutPolicy PutRecording PutRole ReclaimLeases
         RecordIncidents RecordIncomplete Recover RedeemLogin RefreshTokens RememberBrowser
