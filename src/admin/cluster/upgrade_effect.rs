@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use watchword_api::{UpgradeEffect, UpgradeEffectCode as Code};
 use watchword_core::access::permission::Permission;
-use watchword_core::id::UserId;
+use watchword_core::id::{ClientId, UserId};
 use watchword_core::state::State;
 
 /// `upgraded` is `state` after the upgrade. It reads all users, so it blocks.
@@ -12,6 +12,7 @@ pub(super) fn effects(state: &State, upgraded: &State) -> Vec<UpgradeEffect> {
     let mut effects = enrolment(state, upgraded);
     effects.push(of_users(state, Code::BlockStays, state.users_with_default_block_end()));
     effects.extend(ldap(state));
+    effects.extend(radius(state));
     if upgraded.idle_minutes() != state.idle_minutes() {
         let administrators = state.administrators().map(|(id, _)| id);
         effects.push(of_users(state, Code::IdleTimeout, administrators));
@@ -27,7 +28,7 @@ pub(super) fn effects(state: &State, upgraded: &State) -> Vec<UpgradeEffect> {
 /// The permission to see whom an effect concerns.
 pub(super) fn needs(code: Code) -> Permission {
     match code {
-        Code::LdapNeedsTls | Code::LdapWindowEnds | Code::KeyHeld => Permission::SeeClients,
+        Code::LdapNeedsTls | Code::LdapWindowEnds | Code::KeyHeld | Code::UnsignedDropped | Code::ReplyValueHidden => Permission::SeeClients,
         Code::IdleTimeout => Permission::SeeAdministrators,
         Code::InvitationOnRequest
         | Code::InvitationNeeded
@@ -51,7 +52,9 @@ fn enrolment(state: &State, upgraded: &State) -> Vec<UpgradeEffect> {
         }
         if upgraded.may_request_invitation(id) {
             on_request.push(id);
-        } else if state.activations().of_user(id, state.time()).is_none() {
+        } else if state.activations().of_user(id, state.time()).is_none()
+            || upgraded.portal_obstacle(user).is_some()
+        {
             by_administrator.push(id);
         }
     }
@@ -65,15 +68,29 @@ fn ldap(state: &State) -> [UpgradeEffect; 2] {
     let mut needs_tls = UpgradeEffect { code: Code::LdapNeedsTls, affected: Vec::new() };
     let mut loses_window = UpgradeEffect { code: Code::LdapWindowEnds, affected: Vec::new() };
     for change in state.ldap_default_changes() {
-        let Some(client) = state.client(change.client) else { continue };
         if change.needs_tls {
-            needs_tls.affected.push(client.name.to_string());
+            needs_tls.affected.push(application_name(state, change.client));
         }
         if change.loses_window {
-            loses_window.affected.push(client.name.to_string());
+            loses_window.affected.push(application_name(state, change.client));
         }
     }
     [needs_tls, loses_window]
+}
+
+fn radius(state: &State) -> [UpgradeEffect; 2] {
+    let unsigned = state.addresses_with_unsigned_devices().into_iter();
+    let unsigned = unsigned.map(|(id, address)| format!("{address} ({})", application_name(state, id)));
+    let hiding = state.applications_with_hidden_reply_values().into_iter();
+    let hiding = hiding.map(|id| application_name(state, id));
+    [
+        UpgradeEffect { code: Code::UnsignedDropped, affected: unsigned.collect() },
+        UpgradeEffect { code: Code::ReplyValueHidden, affected: hiding.collect() },
+    ]
+}
+
+fn application_name(state: &State, id: ClientId) -> String {
+    state.client(id).map(|client| client.name.to_string()).unwrap_or_default()
 }
 
 fn of_users(state: &State, code: Code, users: impl IntoIterator<Item = UserId>) -> UpgradeEffect {

@@ -35,6 +35,10 @@ state_words! {
         ReturnNeedsConfirmation = "return_needs_confirmation",
         /// Applications do not get an identifier that is not the user's alone.
         IdentifierWithheld = "identifier_withheld",
+        /// Unsigned RADIUS requests are dropped at addresses that also send signed ones.
+        UnsignedDropped = "unsigned_dropped",
+        /// Applications send only the first value of a reply attribute.
+        ReplyValueHidden = "reply_value_hidden",
         /// A change of a later release.
         #[serde(other)]
         Other = "other",
@@ -51,7 +55,8 @@ impl UpgradeEffectCode {
             }
             Self::InvitationNeeded => {
                 "These users have not enrolled, will need an invitation, and cannot request one. \
-                 Invite them, or set up email addresses and an SMTP server."
+                 Invite them, or set up email addresses and an SMTP server. The portal must be able \
+                 to check their passwords."
             }
             Self::BlockStays => {
                 "The blocks of these users will no longer end after 90 days. Unblock the users \
@@ -81,6 +86,15 @@ impl UpgradeEffectCode {
             Self::IdentifierWithheld => {
                 "These users share an email address or a NameID with another user, so web \
                  applications do not get it. Give each user their own."
+            }
+            Self::UnsignedDropped => {
+                "These RADIUS addresses have a device that signs its requests and one that does \
+                 not. Upgraded nodes drop the unsigned requests. Give that device its own \
+                 application and secret."
+            }
+            Self::ReplyValueHidden => {
+                "These applications have a reply rule that never applies, because an earlier rule \
+                 for everybody sets the same attribute. Move group rules before it."
             }
             Self::Other => "The changelog describes this change.",
         }

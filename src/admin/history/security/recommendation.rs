@@ -128,7 +128,7 @@ const SETTINGS: &[SettingCheck] = &[
         severity: Medium,
         key: "invitation.needs_password",
         fails: IS_OFF,
-        recommended: 1,
+        recommended: 2,
         is_new: true,
         finding: "Invitations can work without the password",
         why: "Anyone who reads the invitation can enrol an app.",
