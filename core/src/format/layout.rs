@@ -61,10 +61,7 @@ macro_rules! layouts {
     ($format:ident: $($kind:ident $name:ident $body:tt)*) => {$(
         $crate::format::layout::check_types!($kind $name $body);
         // Each later format appends what it adds.
-        $crate::format::layout::implement!(
-            [v2 v3 v4 v5 v6_access v6_enrolment v6_gateway v6_secret v6_sync v6_upgrade]
-            $name $kind $format $body
-        );
+        $crate::format::layout::implement!([v2 v3 v4 v5 v6] $name $kind $format $body);
     )*};
 }
 
@@ -86,7 +83,7 @@ macro_rules! additions {
             };)*
             ($d($d unchanged:tt)*) => { $crate::format::layout::implement!($d($d unchanged)*); };
         }
-        pub(in crate::format) use append;
+        pub(super) use append;
     };
 }
 
@@ -164,14 +161,14 @@ macro_rules! implement {
             impl Stored for $name {
                 fn write(&self, out: &mut Writer) {
                     $($(write_earlier!($earlier, $since, self, out);)?)*
-                    let Self { $($field,)* $($($added,)*)* } = self; // A new field goes into v6.
+                    let Self { $($field,)* $($($added,)*)* } = self; // A new field goes into v6.rs.
                     $($field.write(out);)*
                     $($(out.added(Since::new(Format::$since)$(.$mode())?, $added);)*)*
                 }
 
                 fn read(input: &mut Reader<'_>) -> Result<Self, Malformed> {
                     $($(read_earlier!($earlier, $since, input);)?)*
-                    Ok(Self { // A new field goes into v6.
+                    Ok(Self { // A new field goes into v6.rs.
                         $($field: input.read()?,)*
                         $($($added: input.added(Since::new(Format::$since)$(.$mode())?)?,)*)*
                     })
@@ -210,7 +207,7 @@ macro_rules! implement {
             impl Stored for $name {
                 fn write(&self, out: &mut Writer) {
                     $($(write_earlier!($earlier, $since, self, out);)?)*
-                    match self { // A new variant goes into v6.
+                    match self { // A new variant goes into v6.rs.
                         $($(
                         Self::$variant $((each!($one, one) $(, each!($two, two))?))? $({ $($field),* })? => {
                             out.tag(Format::$since, $tag);

@@ -51,10 +51,6 @@ use crate::user::User;
 use bytes::{Reader, Writer};
 use codec::{DecodeError, EncodeError};
 use layout::Since;
-use v6::{
-    access as v6_access, enrolment as v6_enrolment, gateway as v6_gateway, secret as v6_secret,
-    sync as v6_sync, upgrade as v6_upgrade,
-};
 
 /// The highest feature level that this release understands.
 pub const FEATURE_LEVEL: u32 = Format::NEWEST.level();

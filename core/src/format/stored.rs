@@ -27,7 +27,7 @@ use crate::user::device_ids::DeviceIds;
 use crate::user::name::UserName;
 
 /// A type that has a layout. `layouts!` implements it for structs and enums.
-#[diagnostic::on_unimplemented(note = "declare the layout of `{Self}` in core/src/format/v6")]
+#[diagnostic::on_unimplemented(note = "declare the layout of `{Self}` in core/src/format/v6.rs")]
 pub(crate) trait Stored: Sized {
     fn write(&self, out: &mut Writer);
 

@@ -1,0 +1,187 @@
+//! Format 6. It is open until the next release, so new fields, variants and types go here.
+//!
+//! A field or variant of an earlier type goes into `additions!`, and a new type into `layouts!`. A new
+//! variant takes a free tag. [`super::layout`] explains both macros.
+
+use std::sync::Arc;
+
+use crate::access::key_owner::KeyOwner;
+use crate::campaign::outreach::NewCode;
+use crate::client::{LdapClient, SamlClient};
+use crate::command::{
+    AppliedRecord, Command, DecideLinks, EndOtherSessions, FingerprintedSecret, NoteFingerprints,
+    NoteKeyOwners, Refusal, RequestInvitation, TakeOverKey, Transaction, UseKey, UserChange,
+};
+use crate::data_key::Secret;
+use crate::fingerprint::{FormerToken, SecretFingerprint};
+use crate::format::layout::{additions, layouts};
+use crate::gateway::{AccountingEvent, GatewaySession};
+use crate::id::{AccessId, GroupId, ObjectId, SourceId, UserId};
+use crate::node::NodeId;
+use crate::persistent_map::OrdMap;
+use crate::sealed::Sealed;
+use crate::sync::{
+    LinkCandidate, LinkDecision, Linking, PersonProblem, Presence, SourceLink, SourcePerson,
+    SourceRecord,
+};
+use crate::time::Timestamp;
+use crate::user::User;
+use crate::user::activation::Activation;
+use crate::user::first_method::InvitationRequests;
+use crate::user::import::UsedUp;
+
+additions! { V6:
+    enum Command {
+        300 => DecideLinks(DecideLinks),
+        320 => NoteFingerprints(NoteFingerprints),
+        340 => RequestInvitation(RequestInvitation),
+        341 => EndOtherSessions(EndOtherSessions),
+        380 => TakeOverKey(TakeOverKey),
+        381 => NoteKeyOwners(NoteKeyOwners),
+    }
+
+    enum Presence {
+        300 => Vanished,
+    }
+
+    enum PersonProblem {
+        300 => AwaitsConfirmation(Arc<str>),
+    }
+
+    struct SourcePerson {
+        password_changed: Option<Timestamp>,
+    }
+
+    struct SourceLink {
+        held_groups: Arc<[Arc<str>]>,
+        recent_departures: Arc<[(GroupId, Timestamp)]>,
+        stays_disabled: bool,
+        needs_confirmation: bool,
+        password_changed: Option<Timestamp>,
+        is_password_renewed: bool,
+    }
+
+    struct SourceRecord {
+        candidates: OrdMap<UserId, Arc<LinkCandidate>>,
+    }
+
+    struct UserChange {
+        confirmed_group: Option<Arc<str>>,
+    }
+
+    struct User {
+        was_leaver: bool,
+    }
+
+    enum Refusal {
+        320 => TokenKeyTaken,
+        321 => TokenKeyRevoked,
+        322 => ApiKeyRevoked,
+        323 => ClientSecretRevoked,
+        380 => KeyHeld,
+    }
+
+    struct UseKey {
+        fingerprint_key: Option<Sealed>,
+    }
+
+    struct Transaction {
+        records: Vec<([u8; 16], AppliedRecord)>,
+        revision: Option<u64>,
+    }
+
+    struct Activation {
+        requests: Option<InvitationRequests>,
+    }
+
+    struct LdapClient {
+        prompts_each_bind: bool,
+    }
+
+    struct SamlClient {
+        signing_certificates: Arc<[Arc<[u8]>]>,
+    }
+
+    struct GatewaySession {
+        predates_restart: bool,
+    }
+
+    enum AccountingEvent {
+        360 => Restart,
+    }
+}
+
+layouts! { V6:
+    struct LinkCandidate {
+        key: ObjectId,
+        name: Arc<str>,
+        full_name: Arc<str>,
+        dn: Arc<str>,
+        decision: Option<LinkDecision>,
+    }
+
+    enum LinkDecision {
+        0 => Link(Linking),
+        1 => Separate,
+    }
+
+    struct DecideLinks {
+        source: SourceId,
+        pairs: Vec<(UserId, ObjectId)>,
+        decision: LinkDecision,
+    }
+
+    struct SecretFingerprint([u8; 16])
+
+    struct FormerToken {
+        used: UsedUp,
+        is_revoked: bool,
+    }
+
+    struct NoteFingerprints {
+        items: Vec<FingerprintedSecret>,
+        completes: Option<u64>,
+    }
+
+    struct FingerprintedSecret {
+        secret: Secret,
+        seal: Sealed,
+        fingerprint: SecretFingerprint,
+    }
+
+    struct AppliedRecord {
+        values: Arc<[[u8; 8]]>,
+        versions: Arc<[[u8; 8]]>,
+    }
+
+    struct InvitationRequests {
+        seed: [u8; 16],
+        latest: Timestamp,
+        count: u32,
+    }
+
+    struct RequestInvitation {
+        user: UserId,
+        node: NodeId,
+        code: NewCode,
+    }
+
+    struct EndOtherSessions {
+        user: UserId,
+        session: AccessId,
+    }
+
+    enum KeyOwner {
+        0 => Pending,
+        1 => Present(UserId),
+        2 => Former(UserId),
+    }
+
+    struct TakeOverKey {
+        key: AccessId,
+    }
+
+    struct NoteKeyOwners {
+        owners: Vec<(AccessId, Option<UserId>)>,
+    }
+}
