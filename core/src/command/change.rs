@@ -7,7 +7,7 @@
 use smol_str::SmolStr;
 
 use super::audit::{Audited, Reset};
-use super::{Applied, Apply, Command, Moment, Refusal, Revert};
+use super::{Applied, Apply, ChangeUser, Command, Moment, Refusal, Revert, UserChange};
 use crate::access::actor::Actor;
 use crate::access::idempotency::RequestStatus;
 use crate::access::revocation::Issuer;
@@ -188,12 +188,13 @@ impl Change {
             let after = Some(record.to_string().into());
             changes.push(FieldChange { field: "reverts".into(), before: None, after });
         }
-        let traced = Traced {
-            reversal: command.reversal(),
-            is_privileged: !is_own,
-            disables: disabled_user(command),
-            reverts,
-        };
+        let user_edit = user_edit(command);
+        if let Some(group) = user_edit.and_then(|edit| edit.change.confirmed_group.as_deref()) {
+            let field = UserChange::CONFIRMED_GROUP_FIELD.into();
+            changes.push(FieldChange { field, before: None, after: Some(group.into()) });
+        }
+        let traced =
+            Traced { reversal: command.reversal(), is_privileged: !is_own, user_edit, reverts };
         let trace = tracer.map(|tracer| tracer.finish(state, traced));
         if let Some(earlier) = &earlier {
             state.announce_difference(earlier);
@@ -273,10 +274,10 @@ fn self_service(
     Some(change.self_service(state, user, session)?.check(state, user, session))
 }
 
-fn disabled_user(command: &Command) -> Option<UserId> {
+fn user_edit(command: &Command) -> Option<&ChangeUser> {
     match command {
-        Command::IfUnchanged(guarded) => disabled_user(&guarded.command),
-        Command::ChangeUser(edit) => (edit.change.enabled == Some(false)).then_some(edit.user),
+        Command::IfUnchanged(guarded) => user_edit(&guarded.command),
+        Command::ChangeUser(edit) => Some(edit),
         _ => None,
     }
 }

@@ -287,6 +287,8 @@ rules! {
         holds_keys,
         /// Deleting a role also takes it from deleted users.
         removes_roles_of_deleted,
+        /// Adding a member again, or removing a non-member, is recorded as a decision.
+        confirms_memberships,
 
         // Upgrades.
         /// The owners get the notices of sensitive changes until somebody names recipients.

@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use smol_str::SmolStr;
 
-use super::form::{Form, user_field};
+use super::form::{Form, group_id, user_field};
 use super::slots::{SlotValues, Slots};
 use super::{EXISTS, Edit, RecordKey, Reversal, Slot, SlotKind, Trace};
 use crate::access::Holder;
 use crate::access::role::Grant;
+use crate::command::ChangeUser;
 use crate::id::{AccessId, UserId};
 use crate::persistent_map::OrdMap;
 use crate::state::State;
@@ -28,18 +29,18 @@ pub(crate) struct Tracer {
 
 /// What a trace must know about the command of a change.
 #[derive(Clone, Copy)]
-pub(crate) struct Traced {
+pub(crate) struct Traced<'a> {
     pub(crate) reversal: Reversal,
     pub(crate) is_privileged: bool,
-    /// The user whom it disables, perhaps again.
-    pub(crate) disables: Option<UserId>,
+    /// The command, if it edits a user.
+    pub(crate) user_edit: Option<&'a ChangeUser>,
     pub(crate) reverts: Option<u64>,
 }
 
-impl Traced {
+impl Traced<'_> {
     /// What users do about their own accounts.
     pub(crate) const SELF_SERVICE: Self =
-        Self { reversal: Reversal::Traced, is_privileged: false, disables: None, reverts: None };
+        Self { reversal: Reversal::Traced, is_privileged: false, user_edit: None, reverts: None };
 }
 
 impl Tracer {
@@ -63,8 +64,8 @@ impl Tracer {
     }
 
     /// The trace, once `state` has the change.
-    pub(crate) fn finish(self, state: &State, command: Traced) -> Arc<Trace> {
-        let Traced { reversal, is_privileged, disables, reverts } = command;
+    pub(crate) fn finish(self, state: &State, command: Traced<'_>) -> Arc<Trace> {
+        let Traced { reversal, is_privileged, user_edit, reverts } = command;
         let subject = self.records.first().map(|(key, _)| key.clone());
         let mut edits = Vec::new();
         for (key, before) in self.records {
@@ -79,17 +80,9 @@ impl Tracer {
                 None => edits.push(switch(key, EXISTS, SlotKind::Plain, false)),
             }
         }
-        // Disabling a disabled user is a decision, too, and no revert may override it.
-        if let Some(user) = disables.map(RecordKey::User) {
-            let slot = Slot { record: user, field: user_field::ENABLED.into(), item: None };
-            if edits.iter().all(|edit| edit.slot != slot) {
-                let value = Some(Arc::from(state.format().encode(&false)));
-                edits.push(Edit {
-                    slot,
-                    kind: SlotKind::Plain,
-                    before: value.clone(),
-                    after: value,
-                });
+        for decision in user_edit.into_iter().flat_map(|edit| decisions(state, edit)) {
+            if edits.iter().all(|edit| edit.slot != decision.slot) {
+                edits.push(decision);
             }
         }
         state.administrators.for_each_change(&self.administrators, |user, before, after| {
@@ -106,6 +99,29 @@ impl Tracer {
         });
         Arc::new(Trace { subject, reversal, edits, sign_in: self.sign_in, is_privileged, reverts })
     }
+}
+
+/// Disabling a disabled user, or confirming a group, changes nothing. It is a decision all the same, and no
+/// revert may override it. So it is traced as an edit that keeps its value.
+fn decisions(state: &State, edit: &ChangeUser) -> Vec<Edit> {
+    let format = state.format();
+    let keeping = |field: &'static str, item: Option<Arc<[u8]>>, value: Option<Arc<[u8]>>| Edit {
+        slot: Slot { record: RecordKey::User(edit.user), field: field.into(), item },
+        kind: SlotKind::Plain,
+        before: value.clone(),
+        after: value,
+    };
+    let mut decisions = Vec::new();
+    if edit.change.enabled == Some(false) {
+        decisions.push(keeping(user_field::ENABLED, None, Some(format.encode(&false).into())));
+    }
+    if let Some(group) = &edit.change.confirmed_group {
+        let item = format.encode(&group_id(state, group)).into();
+        let is_member = state.user(edit.user).is_some_and(|user| user.is_in(group));
+        let value = is_member.then(|| format.encode(&()).into());
+        decisions.push(keeping(user_field::GROUPS, Some(item), value));
+    }
+    decisions
 }
 
 fn read(state: &State, key: &RecordKey) -> Option<SlotValues> {

@@ -120,7 +120,8 @@ impl Admin {
         let state = self.state().await?;
         let (group, record) = self.group_to_change(&state, api::EditUser::NEEDS, group)?;
         let (id, user) = self.find_visible(&state, api::EditUser::NEEDS, user)?;
-        if user.is_in(&record.name) == (membership == Membership::Join) {
+        let is_done = user.is_in(&record.name) == (membership == Membership::Join);
+        if is_done && !state.rules().confirms_memberships {
             return Ok(());
         }
         self.change(|state| {
@@ -150,7 +151,13 @@ fn membership_edit(
     membership: Membership,
 ) -> Result<Command, Refusal> {
     let name = &state.group(group).ok_or(Refusal::GroupUnknown)?.name;
-    let mut groups = state.user(user).ok_or(Refusal::UserUnknown)?.profile.groups.to_vec();
+    let record = state.user(user).ok_or(Refusal::UserUnknown)?;
+    if record.is_in(name) == (membership == Membership::Join) && state.rules().confirms_memberships
+    {
+        let change = UserChange { confirmed_group: Some(name.clone()), ..UserChange::default() };
+        return Ok(ChangeUser { user, change }.into());
+    }
+    let mut groups = record.profile.groups.to_vec();
     groups.retain(|other| other != name);
     if membership == Membership::Join {
         groups.push(name.clone());

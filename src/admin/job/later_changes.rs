@@ -25,7 +25,7 @@ pub(super) struct LaterChanges {
     fields: BTreeMap<UserId, Vec<FieldChange>>,
     /// Each edit of the watched users' parts. For an undo, that includes those of the job itself.
     parts: BTreeMap<UserId, Vec<UserPart>>,
-    is_undo: bool,
+    pub(super) is_undo: bool,
     /// The earlier names of renamed and deleted groups. Other groups may have them now.
     pub(super) former_groups: BTreeSet<String>,
 }

@@ -212,9 +212,12 @@ impl Jobs {
                 }
                 Some(Plan::of(if_unchanged(DeleteUser { user }.into()), []))
             }
-            // Disabling a disabled user is a decision, too, which no undo or revert may override.
-            UserStep::Edit(edit) if !record.enabled && **edit == ProfileEdit::disabling() => {
-                let command = ChangeUser { user, change: edit.change(state, record)? };
+            // A repeated decision is recorded, so that no undo or revert of an earlier one overrides it.
+            UserStep::Edit(edit)
+                if !later.is_undo
+                    && let Some(change) = edit.confirmation(state, record) =>
+            {
+                let command = if_unchanged(ChangeUser { user, change }.into());
                 Some(Plan { only_confirms: true, ..Plan::of(command, []) })
             }
             UserStep::Edit(edit) => {

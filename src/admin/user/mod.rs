@@ -138,6 +138,7 @@ impl Handler<api::EditUser> for Admin {
         let old_end = record.profile.valid_until;
         let end = valid_until.map(|date| parse_end_date(&state, "valid_until", &date, old_end));
         let change = UserChange {
+            confirmed_group: None,
             name: renamed.transpose()?,
             full_name: full_name.map(|text| text.trim().into()),
             mail: mail.as_deref().map(checked_mail).transpose()?,

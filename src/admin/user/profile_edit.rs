@@ -49,9 +49,27 @@ impl ProfileEdit {
         Self { enabled: Some(false), ..Self::default() }
     }
 
+    /// The change that records this edit as a decision, if it has one part and `user` is already like that.
+    pub(crate) fn confirmation(&self, state: &State, user: &User) -> Option<UserChange> {
+        if !user.enabled && *self == Self::disabling() {
+            return Some(UserChange { enabled: Some(false), ..UserChange::default() });
+        }
+        let group = match (self.join.as_slice(), self.leave.as_slice()) {
+            ([group], []) if user.is_in(group) => group,
+            ([], [group]) if !user.is_in(group) => group,
+            _ => return None,
+        };
+        let rest = Self { join: Vec::new(), leave: Vec::new(), ..self.clone() };
+        if rest != Self::default() || !state.rules().confirms_memberships {
+            return None;
+        }
+        Some(UserChange { confirmed_group: Some(group.as_str().into()), ..UserChange::default() })
+    }
+
     /// The part that is still to do for `user`, and the names of the parts that somebody else has
     /// overtaken: a text that is neither the old nor the new one, or something that the `later` changes
-    /// have done already, and that was then taken back, or a group among `former_groups`.
+    /// have done already, and that was then taken back, or a group that they have confirmed or that is among
+    /// `former_groups`.
     pub(crate) fn left_for(
         &self,
         state: &State,
@@ -71,8 +89,12 @@ impl ProfileEdit {
         };
         let (mut join, mut leave) = (groups(&self.join, false), groups(&self.leave, true));
         let due = join.len() + leave.len();
-        join.retain(|group| !has_regrouped(later, group, Ordering::Greater));
-        leave.retain(|group| !has_regrouped(later, group, Ordering::Less));
+        join.retain(|group| {
+            !has_regrouped(later, group, Ordering::Greater) && !has_confirmed(later, group)
+        });
+        leave.retain(|group| {
+            !has_regrouped(later, group, Ordering::Less) && !has_confirmed(later, group)
+        });
         let mut named = self.join.iter().chain(&self.leave);
         if join.len() + leave.len() < due || named.any(|group| former_groups.contains(group)) {
             overtaken.push("groups");
@@ -168,6 +190,12 @@ impl ProfileEdit {
 fn has_switched(changes: &[FieldChange], is_enabled: bool) -> bool {
     let word = if is_enabled { "yes" } else { "no" };
     changes.iter().any(|it| it.field == "enabled" && it.after.as_deref() == Some(word))
+}
+
+fn has_confirmed(changes: &[FieldChange], group: &str) -> bool {
+    let mut confirmations =
+        changes.iter().filter(|it| it.field == UserChange::CONFIRMED_GROUP_FIELD);
+    confirmations.any(|it| it.after.as_deref() == Some(group))
 }
 
 /// Whether one of the changes has put a user into `group` (`Greater`), or has taken one out (`Less`).

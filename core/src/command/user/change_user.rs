@@ -186,7 +186,8 @@ impl Audited for ChangeUser {
         // A role for some groups must not put users into other groups, or out of its own. Nor must it
         // give names: a bare name no longer counts for anybody once two people have it.
         let renames = self.change.name.is_some() || self.renames_at_applications(state);
-        match self.change.groups.is_some() || renames {
+        let regroups = self.change.groups.is_some() || self.change.confirmed_group.is_some();
+        match regroups || renames {
             true => state.check_permission(actor, Self::PERMISSION, None),
             false => Ok(()),
         }
@@ -205,8 +206,10 @@ impl Audited for ChangeUser {
     }
 
     fn self_service(&self, _: &State, user: UserId, _: AccessId) -> Option<SelfService> {
-        let change = Some(&self.change).filter(|_| self.user == user)?;
-        let (own, rest) = match change.clone() {
+        if self.user != user {
+            return None;
+        }
+        let (own, rest) = match self.change.clone() {
             rest @ UserChange { pin: Some(Some(_)), .. } => (
                 SelfService::of(Offer::Pin).announcing(NoticeKind::Pin),
                 UserChange { pin: None, ..rest },
@@ -255,4 +258,12 @@ pub struct UserChange {
     pub pin: Option<Option<NewPin>>,
     /// How the user wants to be asked; `Some(None)` leaves that open.
     pub method: Option<Option<Method>>,
+    /// A group that the user is to stay in, or to stay out of. It changes nothing, but no undo or revert of
+    /// an earlier change overrides it.
+    pub confirmed_group: Option<Arc<str>>,
+}
+
+impl UserChange {
+    /// The field of an audit record that names the [confirmed group](Self::confirmed_group).
+    pub const CONFIRMED_GROUP_FIELD: &str = "confirmed_group";
 }

@@ -231,6 +231,7 @@ impl UserForm {
         undo.steps.extend(wanted.pin.filter(|_| has_other_pin).map(|_| NextStep::ResetPin));
         let groups = if_other(&old.groups, &new.groups);
         Ok(UserChange {
+            confirmed_group: None,
             name: if_other(&self.name, &wanted.name),
             full_name: if_other(&old.full_name, &new.full_name),
             mail: if_other(&old.mail, &new.mail),

@@ -108,6 +108,7 @@ fn commands() -> Vec<(&'static str, Command)> {
             ChangeUser {
                 user: user_id(1),
                 change: UserChange {
+                    confirmed_group: None,
                     attributes: None,
                     name: Some(UserName::canonical("Alice B").expect("a name")),
                     full_name: Some("Alice B.".into()),
