@@ -69,6 +69,9 @@ const CHANGED_BY_RESTORE: [&str; 9] = [
 const MOVED_BY_UPGRADE: [&str; 1] = ["require_tls"];
 /// The fields of an application that depend on whether its old server is still asked.
 const FROM_OLD_SERVER: [&str; 2] = ["exceptions", "findings"];
+/// Settings whose default moves to a safe value when the upgrade is finished.
+const MOVED_DEFAULTS: [&str; 3] =
+    ["block.days", "console.idle_minutes", "invitation.needs_password"];
 /// Messages to users whose built-in words have been improved since a release.
 const REWORDED: [&str; 13] = [
     "prompt.passcode_pin",
@@ -207,8 +210,8 @@ fn compare(
         (Value::Object(held), Value::Object(today)) => {
             let is_reworded = held.get("is_default") == Some(&Value::Bool(true))
                 && held.get("key").is_some_and(|key| REWORDED.iter().any(|one| key == one));
-            let was_default_block_end = held.get("is_default") == Some(&Value::Bool(true))
-                && held.get("key").is_some_and(|key| key == "block.days");
+            let had_unsafe_default = held.get("is_default") == Some(&Value::Bool(true))
+                && held.get("key").is_some_and(|key| MOVED_DEFAULTS.iter().any(|one| key == one));
             let has_stopped_old_server = changed.contains(&"is_asked")
                 && today.get("old_server").is_some_and(|server| server["is_asked"] == false);
             for (name, held) in held {
@@ -221,7 +224,7 @@ fn compare(
                     || name == "doc"
                     || name == "range" && today.is_some_and(|today| keeps_bounds(held, today))
                     || is_reworded && name == "value"
-                    || was_default_block_end && name == "value";
+                    || had_unsafe_default && name == "value";
                 let held = if may_differ { today.unwrap_or(held) } else { held };
                 descend(format!("{path}.{name}"), held, today);
             }

@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 use watchword_api::{self as api, AlertCode, AlertView, KeyView};
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
-use watchword_cluster::{HistoryError, Order, off_thread};
+use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
 use watchword_core::access::Holder;
 use watchword_core::access::actor::Actor;
 use watchword_core::command::{NoteKeyOwners, TakeOverKey};
@@ -110,33 +110,43 @@ impl KeyOwnerLookup {
     }
 
     async fn note_owners(&self) -> Result<(), AdminError> {
-        let cluster = self.replica.cluster.clone();
+        let cluster = &self.replica.cluster;
         let state = cluster.read_archived().await?;
-        let records = 0..state.history().next();
-        if cluster.lacks_history(&records) {
-            return Ok(());
-        }
-        let reading = off_thread(move || {
-            let mut makers = BTreeMap::new();
-            let see = |_: u64, record: Record| {
-                if let Record::Event(event) = record {
-                    note_maker(&mut makers, &event);
-                }
-                ControlFlow::Continue(())
-            };
-            cluster.visit_some_history(records, Order::OldestFirst, None, |_login| false, see)?;
-            Ok::<_, HistoryError>(makers)
-        });
-        let makers = reading.await.map_err(|_| AdminError::UnexpectedResult)??;
-        let owners: Vec<_> = state
-            .keys_with_pending_owner()
-            .map(|key| (key, makers.get(&key).copied().flatten()))
-            .collect();
-        for owners in owners.chunks(OWNERS_PER_ENTRY) {
-            self.replica.propose_alone(NoteKeyOwners { owners: owners.to_vec() }.into()).await?;
+        for command in owner_commands(cluster, &state).await? {
+            self.replica.propose_alone(command.into()).await?;
         }
         Ok(())
     }
+}
+
+/// The commands that give the pending keys of `state` their owners. There are none while this node lacks a part
+/// of the audit log.
+pub(crate) async fn owner_commands(
+    cluster: &Cluster,
+    state: &State,
+) -> Result<Vec<NoteKeyOwners>, AdminError> {
+    let records = 0..state.history().next();
+    if state.keys_with_pending_owner().next().is_none() || cluster.lacks_history(&records) {
+        return Ok(Vec::new());
+    }
+    let cluster = cluster.clone();
+    let reading = off_thread(move || {
+        let mut makers = BTreeMap::new();
+        let see = |_: u64, record: Record| {
+            if let Record::Event(event) = record {
+                note_maker(&mut makers, &event);
+            }
+            ControlFlow::Continue(())
+        };
+        cluster.visit_some_history(records, Order::OldestFirst, None, |_login| false, see)?;
+        Ok::<_, HistoryError>(makers)
+    });
+    let makers = reading.await.map_err(|_| AdminError::UnexpectedResult)??;
+    let owners: Vec<_> = state
+        .keys_with_pending_owner()
+        .map(|key| (key, makers.get(&key).copied().flatten()))
+        .collect();
+    Ok(owners.chunks(OWNERS_PER_ENTRY).map(|it| NoteKeyOwners { owners: it.to_vec() }).collect())
 }
 
 fn note_maker(makers: &mut BTreeMap<AccessId, Option<UserId>>, event: &Event) {

@@ -4,10 +4,9 @@
 //! Until then, nodes of both releases decide alike, and going back to the old release is possible.
 
 use watchword_api::{self as api, DryRun, NodeRelease, RealmInUse, SettingsEdit, UpgradeView};
-use watchword_base::clock::{self, rfc3339};
+use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
-use watchword_cluster::{Cluster, off_thread};
-use watchword_core::Refusal;
+use watchword_cluster::Cluster;
 use watchword_core::command::EnableFeature;
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::node::NodeId;
@@ -51,13 +50,7 @@ impl Handler<api::PreviewUpgrade> for Admin {
         if state.feature_level() >= FEATURE_LEVEL {
             return Ok(preview);
         }
-        let known = state.clone();
-        let finding = off_thread(move || {
-            let finish = EnableFeature { level: FEATURE_LEVEL }.into();
-            let upgraded = known.foresee(clock::now(), finish)?;
-            Ok::<_, Refusal>(upgrade_effect::effects(&known, &upgraded))
-        });
-        preview.effects = finding.await.map_err(|_| AdminError::UnexpectedResult)??;
+        preview.effects = upgrade_effect::find(&self.cluster).await?;
         preview.effects.retain(|effect| {
             state.check_some(&self.context.actor, upgrade_effect::needs(effect.code)).is_ok()
         });

@@ -3,16 +3,38 @@
 use std::collections::BTreeSet;
 
 use watchword_api::{UpgradeEffect, UpgradeEffectCode as Code};
+use watchword_base::clock;
+use watchword_cluster::{Cluster, off_thread};
 use watchword_core::access::permission::Permission;
+use watchword_core::command::EnableFeature;
+use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::id::{ClientId, UserId};
 use watchword_core::state::State;
 
+use crate::AdminError;
+use crate::access::key_owner;
+
+/// Finishes the upgrade on a copy of the state, and compares the two.
+pub(super) async fn find(cluster: &Cluster) -> Result<Vec<UpgradeEffect>, AdminError> {
+    let state = cluster.read_archived().await?;
+    let before = state.clone();
+    let finish = EnableFeature { level: FEATURE_LEVEL }.into();
+    let finishing = off_thread(move || before.foresee(clock::now(), finish));
+    let mut upgraded = finishing.await.map_err(|_| AdminError::UnexpectedResult)??;
+    for command in key_owner::owner_commands(cluster, &upgraded).await? {
+        upgraded = upgraded.foresee(clock::now(), command.into())?;
+    }
+    off_thread(move || effects(&state, &upgraded)).await.map_err(|_| AdminError::UnexpectedResult)
+}
+
 /// `upgraded` is `state` after the upgrade. It reads all users, so it blocks.
-pub(super) fn effects(state: &State, upgraded: &State) -> Vec<UpgradeEffect> {
+fn effects(state: &State, upgraded: &State) -> Vec<UpgradeEffect> {
     let mut effects = enrolment(state, upgraded);
     effects.push(of_users(state, Code::BlockStays, state.users_with_default_block_end()));
     effects.extend(ldap(state));
     effects.extend(radius(state));
+    let held = upgraded.held_keys().map(|key| key.to_string());
+    effects.push(UpgradeEffect { code: Code::KeyHeld, affected: held.collect() });
     if upgraded.idle_minutes() != state.idle_minutes() {
         let administrators = state.administrators().map(|(id, _)| id);
         effects.push(of_users(state, Code::IdleTimeout, administrators));
@@ -28,7 +50,11 @@ pub(super) fn effects(state: &State, upgraded: &State) -> Vec<UpgradeEffect> {
 /// The permission to see whom an effect concerns.
 pub(super) fn needs(code: Code) -> Permission {
     match code {
-        Code::LdapNeedsTls | Code::LdapWindowEnds | Code::KeyHeld | Code::UnsignedDropped | Code::ReplyValueHidden => Permission::SeeClients,
+        Code::LdapNeedsTls
+        | Code::LdapWindowEnds
+        | Code::KeyHeld
+        | Code::UnsignedDropped
+        | Code::ReplyValueHidden => Permission::SeeClients,
         Code::IdleTimeout => Permission::SeeAdministrators,
         Code::InvitationOnRequest
         | Code::InvitationNeeded
@@ -80,7 +106,8 @@ fn ldap(state: &State) -> [UpgradeEffect; 2] {
 
 fn radius(state: &State) -> [UpgradeEffect; 2] {
     let unsigned = state.addresses_with_unsigned_devices().into_iter();
-    let unsigned = unsigned.map(|(id, address)| format!("{address} ({})", application_name(state, id)));
+    let unsigned =
+        unsigned.map(|(id, address)| format!("{address} ({})", application_name(state, id)));
     let hiding = state.applications_with_hidden_reply_values().into_iter();
     let hiding = hiding.map(|id| application_name(state, id));
     [
