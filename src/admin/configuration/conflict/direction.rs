@@ -40,10 +40,9 @@ const HARMLESS_SETTINGS: [&str; 15] = [
     "sync.syncrepl",
     "syslog.framing",
 ];
-const STRICTER_IF_HIGHER: [&str; 12] = [
+const STRICTER_IF_HIGHER: [&str; 11] = [
     "fraud.block_days",
     "history.days",
-    "invitation.needs_password",
     "lockout.minutes",
     "lockout.reset_minutes",
     "notify.changes_by_others",
