@@ -146,7 +146,7 @@ fn parse_hex(text: &str) -> Result<[u8; 16], ParseIdError> {
     if text.len() != 32 {
         return Err(ParseIdError);
     }
-    for (byte, digits) in id.iter_mut().zip(text.as_bytes().chunks_exact(2)) {
+    for (byte, digits) in id.iter_mut().zip(text.as_bytes().as_chunks::<2>().0) {
         let digits = std::str::from_utf8(digits).map_err(|_| ParseIdError)?;
         if !digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
             return Err(ParseIdError);

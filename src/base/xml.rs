@@ -144,6 +144,8 @@ impl From<roxmltree::Error> for XmlError {
 fn normalise(text: &str, elements_max: usize) -> Result<String, XmlError> {
     let mut reader = NsReader::from_str(text);
     reader.config_mut().expand_empty_elements = true;
+    // Its own limit is lower than ours, which is checked after each element.
+    reader.resolver_mut().set_max_namespace_bindings(DECLARATIONS_MAX + ATTRIBUTES_MAX);
     let mut regular = String::with_capacity(text.len());
     // For each open element, the number of namespaces that it declares.
     let mut open = Vec::new();
@@ -162,11 +164,11 @@ fn normalise(text: &str, elements_max: usize) -> Result<String, XmlError> {
             }
             Event::End(tag) => {
                 open.pop();
-                regular.extend(["</", utf8(&tag)?, ">"]);
+                regular.extend(["</", &tag, ">"]);
             }
-            Event::Text(text) => regular += &utf8(&text)?.replace('>', "&gt;"),
-            Event::CData(text) => regular.extend(["<![CDATA[", utf8(&text)?, "]]>"]),
-            Event::GeneralRef(name) => regular.extend(["&", utf8(&name)?, ";"]),
+            Event::Text(text) => regular += &text.replace('>', "&gt;"),
+            Event::CData(text) => regular.extend(["<![CDATA[", &text, "]]>"]),
+            Event::GeneralRef(name) => regular.extend(["&", &name, ";"]),
             Event::Comment(_) | Event::Decl(_) => {}
             Event::DocType(_) | Event::PI(_) => return Err(XmlError::Dtd),
             Event::Eof => return Ok(regular),
@@ -183,7 +185,7 @@ fn write_start_tag(
 ) -> Result<usize, XmlError> {
     let mut declarations = 0;
     let mut undeclared = BTreeSet::new();
-    regular.extend(["<", utf8(tag.name().into_inner())?]);
+    regular.extend(["<", tag.name().into_inner()]);
     for (index, attribute) in tag.attributes().enumerate() {
         if index == ATTRIBUTES_MAX {
             return Err(XmlError::TooWide);
@@ -195,19 +197,14 @@ fn write_start_tag(
         {
             undeclared.insert(prefix);
         }
-        let value = utf8(&attribute.value)?.replace('<', "&lt;").replace('"', "&quot;");
-        regular.extend([" ", utf8(attribute.key.into_inner())?, "=\"", &value, "\""]);
+        let value = attribute.value.replace('<', "&lt;").replace('"', "&quot;");
+        regular.extend([" ", attribute.key.into_inner(), "=\"", &value, "\""]);
     }
     for prefix in &undeclared {
-        let prefix = utf8(prefix)?;
         regular.extend([" xmlns:", prefix, "=\"undeclared:", prefix, "\""]);
     }
     regular.push('>');
     Ok(declarations + undeclared.len())
-}
-
-fn utf8(bytes: &[u8]) -> Result<&str, XmlError> {
-    str::from_utf8(bytes).map_err(malformed)
 }
 
 fn malformed(error: impl Display) -> XmlError {

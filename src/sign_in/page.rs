@@ -212,7 +212,7 @@ impl Visitor {
 
     /// Leads to another page of the site. `to` begins behind its path.
     pub fn redirect(&self, to: &str) -> Response {
-        let to = HeaderValue::from_str(&format!("{}/{to}", self.root()));
+        let to = HeaderValue::from_bytes(format!("{}/{to}", self.root()).as_bytes());
         let to = to.unwrap_or(HeaderValue::from_static(self.site.profile.root()));
         match self.is_htmx {
             // The browser loads the page, so that its address and title are right.

@@ -6,13 +6,6 @@
 //! fail. Tests about processes, files, the command line, foreign programs or real sockets belong
 //! into `tests/it`.
 
-#![expect(
-    clippy::expect_used,
-    clippy::indexing_slicing,
-    clippy::panic,
-    reason = "a test that cannot go on fails"
-)]
-
 mod harness;
 
 mod adfs;

@@ -27,7 +27,7 @@ impl Certificates {
     #[expect(clippy::new_without_default, reason = "it creates files")]
     pub fn new() -> Self {
         let dir = tempfile::tempdir().expect("a directory");
-        let authority_key = KeyPair::generate().expect("a key");
+        let authority_key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let mut params = parameters("an authority", &[]);
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let authority = params.self_signed(&authority_key).expect("a certificate");
@@ -99,7 +99,7 @@ impl Certificates {
 }
 
 fn new_key() -> KeyPair {
-    KeyPair::generate().expect("a key")
+    KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key")
 }
 
 /// Parameters of a certificate for `names`. Its subject differs from its issuer, because OpenSSL

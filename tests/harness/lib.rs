@@ -4,12 +4,6 @@
 //! `tests/process` and `tests/it` start their nodes with it. `tests/flow` and the LDAP front use
 //! only the parts without sockets. The scripts that play other servers are in `tests/it/harness`.
 
-#![expect(
-    clippy::expect_used,
-    clippy::indexing_slicing,
-    clippy::panic,
-    reason = "a test that cannot continue fails"
-)]
 #![expect(missing_docs, reason = "only tests use this crate")]
 
 mod alice;

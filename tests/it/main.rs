@@ -6,13 +6,6 @@
 //! speaks to it through the command line, over RADIUS and over HTTP, as an operator and a NAS do.
 //! Tests never wait for a fixed time: they wait for a line, a datagram or the end of a process.
 
-#![expect(
-    clippy::expect_used,
-    clippy::indexing_slicing,
-    clippy::panic,
-    reason = "a test that cannot go on fails"
-)]
-
 use watchword_harness as harness;
 
 mod adfs;

@@ -4,13 +4,6 @@
 //! These tests are part of `cargo test`, except those that are marked as slow. A test that needs
 //! root, or a program that a base system lacks, belongs in `tests/it`.
 
-#![expect(
-    clippy::expect_used,
-    clippy::indexing_slicing,
-    clippy::panic,
-    reason = "a test that cannot continue fails"
-)]
-
 use watchword_harness as harness;
 
 mod bootstrap;

@@ -21,6 +21,7 @@ use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::id::TokenId;
 use watchword_core::node::{Authority as Replicated, FOUNDER, NodeId, VotePolicy};
 use watchword_core::{Applied, State};
+use watchword_keys::certificate::provider;
 use watchword_keys::config::KeySource;
 use watchword_keys::pki::{Authority, PrivateKey};
 use watchword_keys::{Keyring, Owner};
@@ -142,7 +143,9 @@ impl ClusterSetup {
     pub fn tls_config(&self) -> anyhow::Result<Arc<ServerConfig>> {
         let chain = vec![self.authority.certificate().clone()];
         let key = PrivateKeyDer::Pkcs8(self.authority_key.pkcs8().to_vec().into());
-        Ok(Arc::new(ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key)?))
+        let builder = ServerConfig::builder_with_provider(provider())
+            .with_safe_default_protocol_versions()?;
+        Ok(Arc::new(builder.with_no_client_auth().with_single_cert(chain, key)?))
     }
 
     /// Returns that certificate in PEM.

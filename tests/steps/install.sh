@@ -23,9 +23,17 @@ install_pip() {
   install_once "$1" /usr/bin/python3 -m pip install --quiet --root-user-action ignore --target "$@"
 }
 
+# From conda-forge, because Debian 12 has Node.js 18.
+install_node() {
+  local version
+  version=$(node --version 2>/dev/null) || version=v0
+  version=${version%%.*}
+  [ "${version#v}" -ge 26 ] || install_conda target/peers/nodejs nodejs=26
+}
+
 # install_npm FOLDER PACKAGE…
 install_npm() {
-  install_debian "nodejs node" "npm npm"
+  install_node
   install_once "$1" npm install --loglevel error --no-audit --no-fund --prefix "$@"
 }
 

@@ -14,8 +14,6 @@ front_peers=(
   "xmlsec1 xmlsec1"
   "chromium chromium"
   "libnss3-tools certutil"
-  "nodejs node"
-  "npm npm"
   "python3-pip /usr/lib/python3/dist-packages/pip"
   "python3-zeep /usr/lib/python3/dist-packages/zeep"
   "iproute2 ip"
@@ -103,6 +101,7 @@ step_setup() {
 
 install_front_peers() {
   install_debian "${front_peers[@]}"
+  install_node
   install_npm target/peers/node smpp@0.5.1 web-push-testing@1.2.2 puppeteer-core@24.43.1 ws@8.23.3 twilio@6.3.1 \
     smtp-server@3.21.7 @mdn/browser-compat-data@8.1.9 axe-core@4.14.1 openid-client@6.9.1
   install_pip target/peers/scim2-tester scim2-tester==0.6.5 'scim2-client[httpx2]==0.14.1' scim2-models==0.12.4

@@ -15,8 +15,6 @@
 //! * `supply_chain`: what is built in, under which licences
 //! * `files`: the files of the repository, for all of them
 
-#![expect(clippy::expect_used, clippy::panic, reason = "a test that cannot go on fails")]
-
 mod book;
 mod catalogue;
 mod controls;

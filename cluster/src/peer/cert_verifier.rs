@@ -97,7 +97,7 @@ mod tests {
     fn issuer() -> (CertificateDer<'static>, Issuer<'static, KeyPair>) {
         let mut params = CertificateParams::new([]).expect("parameters");
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let certificate = params.self_signed(&key).expect("a certificate");
         (certificate.der().clone(), Issuer::new(params, key))
     }
@@ -116,7 +116,7 @@ mod tests {
             let mut params = CertificateParams::new(["one.watchword".to_owned()]).expect("a name");
             (params.not_before, params.not_after) =
                 (date_time_ymd(from, 1, 1), date_time_ymd(to, 1, 1));
-            let key = KeyPair::generate().expect("a key");
+            let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
             let certificate = params.signed_by(&key, issuer).expect("a certificate");
             let name = ServerName::try_from(name).expect("a name");
             // In 2027.

@@ -15,7 +15,7 @@ pub(crate) struct Pki {
 
 impl Pki {
     pub(crate) fn new() -> Self {
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let mut params = CertificateParams::new([]).expect("parameters");
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         let certificate = params.self_signed(&key).expect("a certificate").der().clone();
@@ -29,7 +29,7 @@ impl Pki {
 
     /// The same, with this `name` in the certificate.
     pub(crate) fn certify(&self, cluster: ClusterId, node: u64, name: String) -> Credentials {
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let params = CertificateParams::new([name]).expect("a name");
         let certificate = params.signed_by(&key, &self.issuer).expect("signed");
         Credentials {

@@ -79,7 +79,7 @@ impl Handler<api::PreviewMail> for Admin {
                     ChangeWords { settings, reader, notice: &notice, added, waits_until: None };
                 let site = settings.app_url();
                 let url = format!("{site}{PORTAL_PAGE}not-me/0-{}", "0".repeat(32));
-                let url = Some(&*url).filter(|_| !site.is_empty());
+                let url = (!site.is_empty()).then_some(&*url);
                 (words.letter(url), Some(words.sms(url)))
             }
         };

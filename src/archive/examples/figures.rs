@@ -29,7 +29,9 @@ fn content(number: u64) -> [u8; 110] {
     let mut bytes = [0; 110];
     let is_rare = number % SEGMENT == 7 && number > RECORDS - 52 * SEGMENT;
     let user = if is_rare { RARE } else { number.wrapping_mul(0x9e37_79b9_7f4a_7c15) % 50_000 };
-    for (place, value) in bytes.chunks_exact_mut(8).zip([number, user, number % 20, number % 3]) {
+    for (place, value) in
+        bytes.as_chunks_mut::<8>().0.iter_mut().zip([number, user, number % 20, number % 3])
+    {
         place.copy_from_slice(&value.to_le_bytes());
     }
     bytes

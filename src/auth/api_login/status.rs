@@ -333,7 +333,7 @@ impl Logins {
                     login.cluster == state.decider_id()
                         && !state.answered_challenges().contains(login.challenge)
                 };
-                Some(login.challenge.expires).filter(|_| self.cluster.look(is_open))
+                self.cluster.look(is_open).then_some(login.challenge.expires)
             }
             // Only the directory knows whether it has got an answer.
             (None, Some(asked)) => {

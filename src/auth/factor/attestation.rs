@@ -136,7 +136,7 @@ mod tests {
         fn new(parent: Option<&Self>) -> Self {
             let mut params = CertificateParams::default();
             params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-            let key = KeyPair::generate().expect("a key");
+            let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
             let certificate = match parent {
                 Some(parent) => params.signed_by(&key, &parent.issuer),
                 None => params.self_signed(&key),
@@ -156,7 +156,7 @@ mod tests {
             params.is_ca = IsCa::ExplicitNoCa;
             params.custom_extensions = vec![model_extension(MODEL)];
             change(&mut params);
-            let key = KeyPair::generate().expect("a key");
+            let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
             let own = params.signed_by(&key, &self.issuer).expect("a certificate");
             let mut chain = vec![Value::Bytes(own.der().to_vec())];
             let (data, page, [x, y]) = (authenticator_data(), sha256(CLIENT_DATA), POINT);

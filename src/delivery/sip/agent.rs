@@ -57,6 +57,7 @@ struct ActiveRegistration {
 
 impl ActiveRegistration {
     /// Registers for this many seconds; 0 removes the registration.
+    #[expect(clippy::result_large_err, reason = "the error is the SIP library's")]
     async fn say(&mut self, seconds: u32) -> Result<Response, Error> {
         let registering = self.registration.register(self.registrar.clone(), Some(seconds));
         timeout(self.within, registering).await.map_err(io::Error::from)?
@@ -68,6 +69,7 @@ pub(super) struct Line(Arc<Agent>);
 
 impl Agent {
     /// Creates a user agent with the address `local`.
+    #[expect(clippy::result_large_err, reason = "the error is the SIP library's")]
     pub(super) async fn new(local: IpAddr) -> Result<Self, Error> {
         let stop = CancellationToken::new();
         let socket = SocketAddr::new(local, 0);

@@ -312,6 +312,7 @@ impl SipCarrier {
     }
 
     /// Returns a user agent for a call to `exchange`.
+    #[expect(clippy::result_large_err, reason = "the error is the SIP library's")]
     async fn line(&self, exchange: SocketAddr) -> Result<Line, Error> {
         let local = route(exchange).await?;
         let mut latest = self.agent.lock().await;

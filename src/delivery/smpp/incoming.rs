@@ -44,10 +44,7 @@ fn decoded(text: &[u8], coding: u8) -> String {
     if coding & 0xcc != 0x08 {
         return text.iter().copied().map(char::from).collect();
     }
-    let units = text.chunks_exact(2).map(|unit| match unit {
-        &[high, low] => u16::from_be_bytes([high, low]),
-        _ => 0,
-    });
+    let units = text.as_chunks().0.iter().copied().map(u16::from_be_bytes);
     String::from_utf16_lossy(&units.collect::<Vec<_>>())
 }
 

@@ -58,7 +58,7 @@ impl FakeServer {
         let (asked, answer) = (Arc::<Mutex<Vec<_>>>::default(), Arc::new(answer));
         let log = asked.clone();
         tokio::spawn(async move {
-            for number in 0.. {
+            for number in 0..usize::MAX {
                 let (tcp, _) = listener.accept().await.expect("a connection");
                 let (log, answer) = (log.clone(), answer.clone());
                 tokio::spawn(async move {

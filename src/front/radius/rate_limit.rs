@@ -33,7 +33,7 @@ impl ClientRate {
             let ahead = due.saturating_sub(now);
             (ahead + interval <= MICROSECONDS).then(|| due.max(now) + interval)
         };
-        self.due.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).is_ok()
+        self.due.try_update(Ordering::Relaxed, Ordering::Relaxed, next).is_ok()
     }
 }
 

@@ -44,7 +44,7 @@ impl Reply {
     /// Sends it to a browser that comes from the application.
     pub(crate) async fn send(self, visitor: &Visitor) -> PageResult {
         let Self::Redirect(to) = self else { return self.send_after_form(visitor).await };
-        let to = HeaderValue::try_from(to).map_err(PageError::internal)?;
+        let to = HeaderValue::from_bytes(to.as_bytes()).map_err(PageError::internal)?;
         let headers = [(CACHE_CONTROL, "no-store"), (REFERRER_POLICY, "no-referrer")];
         Ok((StatusCode::SEE_OTHER, headers, [(LOCATION, to)]).into_response())
     }
@@ -61,7 +61,10 @@ impl Reply {
         let page = ReplyPage { page: visitor.page().await, to, fields };
         let mut response = render_as(StatusCode::OK, &page);
         let headers = response.headers_mut();
-        headers.insert(header, HeaderValue::try_from(value).map_err(PageError::internal)?);
+        headers.insert(
+            header,
+            HeaderValue::from_bytes(value.as_bytes()).map_err(PageError::internal)?,
+        );
         // Without any referrer, a form would come with `Origin: null`, which some applications refuse.
         headers.insert(REFERRER_POLICY, HeaderValue::from_static("strict-origin"));
         Ok(response)

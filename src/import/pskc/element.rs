@@ -173,12 +173,11 @@ impl Usage {
         Ok(())
     }
 
-    fn add_name(&mut self, name: &[u8]) -> Result<(), PskcError> {
+    fn add_name(&mut self, name: &str) -> Result<(), PskcError> {
         self.nodes += 1;
         if self.nodes > NODES_MAX {
             return Err(TOO_MANY_NODES);
         }
-        let name = String::from_utf8_lossy(name);
         let prefix = match name.split_once(':') {
             Some(("xmlns", declared)) => declared,
             Some((used, _)) => used,

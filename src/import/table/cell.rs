@@ -56,7 +56,7 @@ pub(super) fn is_rounded(text: &str) -> bool {
         number.starts_with(|digit: char| digit.is_ascii_digit())
             && is_number(&number.replace(['.', ','], ""))
             // `12E4` may be hexadecimal.
-            && digits.or(Some(power).filter(|_| has_mark)).is_some_and(|digits| {
+            && digits.or(has_mark.then_some(power)).is_some_and(|digits| {
                 !digits.is_empty() && is_number(digits)
             })
     })

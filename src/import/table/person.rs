@@ -37,7 +37,7 @@ pub(super) fn check_name(row: &Row<'_>) -> Result<(), RowError> {
 /// Refuses a text that is not one name.
 fn check_one(name: &str) -> Result<(), RowError> {
     // A distinguished name has commas, too.
-    let comma = Some(',').filter(|_| name.contains(',') && !name.contains('='));
+    let comma = (name.contains(',') && !name.contains('=')).then_some(',');
     match name.chars().find(|letter| NO_NAME.contains(letter)).or(comma) {
         Some(sign) => Err(RowError::SeveralNames { name: shown(name), sign }),
         None => Ok(()),

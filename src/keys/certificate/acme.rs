@@ -95,7 +95,7 @@ pub fn challenge_certificate(
     let mut params = CertificateParams::new([name.to_owned()])?;
     let digest = sha256(key_authorization);
     params.custom_extensions = vec![CustomExtension::new_acme_identifier(&digest)];
-    let key = KeyPair::generate()?;
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
     let chain = vec![params.self_signed(&key)?.der().clone()];
     let key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
     let key = provider().key_provider.load_private_key(key).map_err(|_| PkiError::Key)?;

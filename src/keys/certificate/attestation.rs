@@ -220,13 +220,16 @@ mod tests {
     #[test]
     fn a_file_gives_its_roots_or_says_what_is_wrong() {
         let authority = || IsCa::Ca(BasicConstraints::Unconstrained);
-        let (key, mut params) = (KeyPair::generate().expect("a key"), named("Root", authority()));
+        let (key, mut params) = (
+            KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key"),
+            named("Root", authority()),
+        );
         let root = params.self_signed(&key).expect("a root").der().to_vec();
         params.not_after = rcgen::date_time_ymd(2020, 1, 1);
         let expired = params.self_signed(&key).expect("a root").der().to_vec();
         let issuer = Issuer::new(params, key);
         let issue = |params: CertificateParams| {
-            let key = KeyPair::generate().expect("a key");
+            let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
             params.signed_by(&key, &issuer).expect("a certificate").der().to_vec()
         };
         let read = |file: &[u8]| AttestationRoot::all_in(file, NOW).map(|roots| roots.len());

@@ -112,14 +112,14 @@ mod tests {
             let mut params = CertificateParams::new([]).expect("parameters");
             params.distinguished_name.push(DnType::CommonName, "an authority");
             params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-            let key = KeyPair::generate().expect("a key");
+            let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
             let certificate = params.self_signed(&key).expect("a certificate");
             Self(certificate.der().clone(), Issuer::new(params, key))
         }
 
         fn issue(&self, name: &str) -> CertificateDer<'static> {
             let params = CertificateParams::new([name.to_owned()]).expect("parameters");
-            let key = KeyPair::generate().expect("a key");
+            let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
             params.signed_by(&key, &self.1).expect("a certificate").der().clone()
         }
     }
@@ -155,7 +155,7 @@ mod tests {
     #[test]
     fn a_certificate_that_is_renewed_is_known_by_its_key() {
         let authority = Authority::new();
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let issue = |name: &str| {
             let params = CertificateParams::new([name.to_owned()]).expect("parameters");
             params.signed_by(&key, &authority.1).expect("a certificate").der().clone()

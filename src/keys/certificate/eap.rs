@@ -82,7 +82,7 @@ mod tests {
         params.distinguished_name.push(DnType::CommonName, "radius.example.org");
         params.extended_key_usages = vec![ClientAuth, ServerAuth];
         change(&mut params);
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         EapDefect::of(params.self_signed(&key).expect("a certificate").der())
     }
 

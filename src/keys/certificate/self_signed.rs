@@ -63,7 +63,7 @@ fn make_unless_fit(
     }
     let key = match keys.first() {
         Some(key) => KeyPair::try_from(key)?,
-        None => KeyPair::generate()?,
+        None => KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?,
     };
     let mut all: Vec<String> = Vec::new();
     for name in names.iter().chain(further) {

@@ -157,7 +157,7 @@ mod tests {
         let date = |days| OffsetDateTime::UNIX_EPOCH + time::Duration::days(20_833 + days);
         (params.not_before, params.not_after) = (date(begin), date(end));
         change(&mut params);
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         params.self_signed(&key).expect("a certificate").der().clone()
     }
 

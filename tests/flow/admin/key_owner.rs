@@ -118,7 +118,7 @@ fn only_another_administrator_takes_a_held_key_over_and_then_answers_for_it() {
         let adam = session(&at, "adam", "administrator").await;
         let key = add_key(&at, &adam, &["users.see"]).await;
         appoint(&at, "adam", "auditor").await;
-        let query = RoleFilter { role: text("administrator"), ..RoleFilter::default() };
+        let query = RoleFilter { role: text("administrator") };
         at.perform(api::RemoveAdministrator { user: "adam".to_owned(), query }).await.done();
         appoint(&at, "adam", "administrator").await;
         let refused =

@@ -26,7 +26,7 @@ impl Maker {
         let mut params = CertificateParams::default();
         params.distinguished_name.push(DnType::CommonName, "Acme Root");
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let root = params.self_signed(&key).expect("a root").der().to_vec();
         Self { root, issuer: Issuer::new(params, key) }
     }
@@ -45,7 +45,7 @@ impl Maker {
         name.push(DnType::OrganizationName, "Acme");
         name.push(DnType::OrganizationalUnitName, "Authenticator Attestation");
         params.is_ca = IsCa::ExplicitNoCa;
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let certificate = params.signed_by(&key, &self.issuer).expect("a certificate");
         let signature = cbor_bytes(&key.sign(signed).expect("a signature"));
         let certificate = cbor_bytes(certificate.der());

@@ -256,9 +256,9 @@ impl Baresip {
         let files = files.map(|file| file.expect("an entry").path());
         let heard = files.filter(|file| file.to_string_lossy().ends_with("-dec.wav"));
         let heard: Vec<_> = heard.map(|file| fs::read(file).expect("a recording")).collect();
-        let samples = heard.iter().flat_map(|one| one.chunks_exact(2).skip(WAV_HEADER_BYTES / 2));
-        let loudness =
-            samples.map(|sample| i16::from_le_bytes([sample[0], sample[1]]).unsigned_abs());
+        let samples =
+            heard.iter().flat_map(|one| one.as_chunks().0.iter().skip(WAV_HEADER_BYTES / 2));
+        let loudness = samples.map(|sample| i16::from_le_bytes(*sample).unsigned_abs());
         loudness.max().unwrap_or_default()
     }
 

@@ -127,7 +127,7 @@ static ENTROPY_SOURCE: EntropySource = EntropySource {
 unsafe extern "C" {
     // The name contains the version of `aws-lc-sys`. If it does not link after an update, compare
     // `EntropySource` with the new header, and change the version here.
-    #[link_name = "aws_lc_0_47_0_override_entropy_source_method_FOR_TESTING"]
+    #[link_name = "aws_lc_0_48_0_override_entropy_source_method_FOR_TESTING"]
     fn override_entropy_source(source: *const EntropySource);
 }
 

@@ -87,7 +87,7 @@ fn guards(sso: &Sso, client: ClientId, origin: &str) -> bool {
 }
 
 fn redirect(to: String) -> PageResult {
-    let to = HeaderValue::try_from(to).map_err(PageError::internal)?;
+    let to = HeaderValue::from_bytes(to.as_bytes()).map_err(PageError::internal)?;
     Ok((StatusCode::SEE_OTHER, [(LOCATION, to), (CACHE_CONTROL, NO_STORE)]).into_response())
 }
 

@@ -109,7 +109,10 @@ fn split(bytes: &[u8], depth: usize) -> Option<(&[u8], &[u8])> {
             |length: usize, digit: &u8| length.checked_mul(256)?.checked_add((*digit).into());
         return body.split_at_checked(digits.iter().try_fold(0, append)?);
     }
-    let mut rest = Some(body).filter(|_| depth < DEPTH_MAX)?;
+    if depth >= DEPTH_MAX {
+        return None;
+    }
+    let mut rest = body;
     while !rest.starts_with(&[0, 0]) {
         (_, rest) = split(rest, depth + 1)?;
     }

@@ -165,7 +165,10 @@ fn first_sync_links_an_administrator_only_after_a_confirmation() {
         hire(&at, 2);
         add_source(&at, "corp", RuleSpec::default()).await;
         let expected = preview(&at, SourceEdit::default()).await;
-        assert_eq!([&expected.linked, &expected.passed_over].map(names), [["p1"], ["p0@corp.example"]]);
+        assert_eq!(
+            [&expected.linked, &expected.passed_over].map(names),
+            [["p1"], ["p0@corp.example"]]
+        );
         run(&at).await;
         let name = || "corp".to_owned();
         let pair = at.perform(api::ListLinkCandidates { name: name() }).await.done().remove(0);

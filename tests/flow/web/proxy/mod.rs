@@ -69,8 +69,9 @@ impl Proxy {
 
 async fn call(at: &Scene, method: &str, path: &str, headers: &[(&str, &str)]) -> Loaded {
     let request = Request::builder().method(method).uri(format!("/sso/proxy/{path}"));
-    let request =
-        headers.iter().fold(request, |request, &(name, value)| request.header(name, value));
+    let request = headers
+        .iter()
+        .fold(request, |request, &(name, value)| request.header(name, value.as_bytes()));
     at.serve_web(request.body(Body::empty()).expect("a request")).await
 }
 

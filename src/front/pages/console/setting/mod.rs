@@ -122,7 +122,7 @@ async fn by_topic(cx: ConsoleRequest) -> PageResult {
             if let Some(new) = row.read(&cx, &changes, value(row))? {
                 // A group's value that equals the default may still differ from everybody else's.
                 let is_default = group.is_none() && new == default(row.key);
-                values.insert(key(row), Some(new).filter(|_| !is_default));
+                values.insert(key(row), (!is_default).then_some(new));
             }
         }
         review::show(&cx, &now, &values).await
