@@ -96,6 +96,7 @@ mod device {
     pub(super) mod bar_import;
     pub(super) mod begin_enrolment;
     pub(super) mod cancel_enrolment;
+    pub(super) mod discard_token;
     pub(super) mod export_devices;
     pub(super) mod give_app_key;
     pub(super) mod import_device;
@@ -415,6 +416,7 @@ commands! {
         device::bar_import::BarImport => Manual(Compare),
         device::begin_enrolment::BeginEnrolment => NoEffect,
         device::cancel_enrolment::CancelEnrolment => NoEffect,
+        device::discard_token::DiscardToken => Traced,
         device::export_devices::ExportDevices => Manual(ReplaceTokens),
         device::import_device::ImportDevice => Traced,
         device::invite_app::InviteApp => Traced,

@@ -9,14 +9,15 @@ use crate::access::key_owner::KeyOwner;
 use crate::campaign::outreach::NewCode;
 use crate::client::{LdapClient, SamlClient};
 use crate::command::{
-    AppliedRecord, Command, DecideLinks, EndOtherSessions, FingerprintedSecret, NoteFingerprints,
-    NoteKeyOwners, Refusal, RequestInvitation, TakeOverKey, Transaction, UseKey, UserChange,
+    AppliedRecord, Command, DecideLinks, DiscardToken, EndOtherSessions, FingerprintedSecret,
+    NoteFingerprints, NoteKeyOwners, Refusal, RequestInvitation, TakeOverKey, Transaction, UseKey,
+    UserChange,
 };
 use crate::data_key::Secret;
 use crate::fingerprint::{FormerToken, SecretFingerprint};
 use crate::format::layout::{additions, layouts};
 use crate::gateway::{AccountingEvent, GatewaySession};
-use crate::id::{AccessId, GroupId, ObjectId, SourceId, UserId};
+use crate::id::{AccessId, DeviceId, GroupId, ObjectId, SourceId, UserId};
 use crate::node::NodeId;
 use crate::persistent_map::OrdMap;
 use crate::sealed::Sealed;
@@ -34,6 +35,7 @@ additions! { V6:
     enum Command {
         300 => DecideLinks(DecideLinks),
         320 => NoteFingerprints(NoteFingerprints),
+        321 => DiscardToken(DiscardToken),
         340 => RequestInvitation(RequestInvitation),
         341 => EndOtherSessions(EndOtherSessions),
         380 => TakeOverKey(TakeOverKey),
@@ -141,6 +143,10 @@ layouts! { V6:
     struct NoteFingerprints {
         items: Vec<FingerprintedSecret>,
         completes: Option<u64>,
+    }
+
+    struct DiscardToken {
+        device: DeviceId,
     }
 
     struct FingerprintedSecret {

@@ -11,8 +11,8 @@ use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_core::access::actor::Actor;
 use watchword_core::command::{
-    AddDevice, ChangeNames, ChangeUser, DeleteUser, GrantBypass, InviteApp, NewDevice,
-    RecordVersion, RevokeDevice, UnblockUser, WithdrawInvitation,
+    AddDevice, ChangeNames, ChangeUser, DeleteUser, DiscardToken, GrantBypass, InviteApp,
+    NewDevice, RecordVersion, RevokeDevice, UnblockUser, WithdrawInvitation,
 };
 use watchword_core::id::{DeviceId, UserId};
 use watchword_core::provider::Medium;
@@ -137,6 +137,9 @@ impl Jobs {
             }
             Step::Revoke { device, owner } => {
                 let is_there = state.device(device).is_some_and(|held| held.user == owner);
+                if owner.is_none() && state.rules().fingerprints_secrets {
+                    return Ok(is_there.then(|| Plan::of(DiscardToken { device }, [])));
+                }
                 Ok(is_there.then(|| Plan::of(RevokeDevice { device }, [])))
             }
             Step::Restore(user) => Ok(action::restore(state, user)),

@@ -31,35 +31,32 @@ commands! {
         Revert SyncPeople TakeOverKey UnblockUser
     }
     others {
-        EndOtherSessions RequestInvitation
-        ActivateApp AddDirectory AddFirstOwner AddGroup AddNote AddOwnerLink AddProvider
-        AddSource AddTotals AdmitNode AdvanceDevice AdvanceMeasuredTime AdvanceOrder
-        AnswerChallenge ApproveLeavers ApproveRecovery AskForPasskey AssignApplicationName
-        BarImport BeginEnrolment BlockUser CancelEnrolment ChangeNames ChangePassword
-        ChangeSettings ChangeSigningKey Checkpoint ChoosePassword ClaimReminder Conclude
-        ConcludeAll ConfirmCall CorrectTime CreateToken DecideLinks DeleteUser DisconnectUser
-        DismissFraudReport DisownLogin DisputeChange EditDirectory EditNode EditProvider
-        EditSource EnableFeature EndAccess EndCall EndClientSession EndDrill EndLapsedGrants
-        EndLapsedSessions EndRun EndSessions EndTicket EnterClient ErasePerson ExportDevices
+        ActivateApp AddDirectory AddFirstOwner AddGroup AddNote AddOwnerLink AddProvider AddSource
+        AddTotals AdmitNode AdvanceDevice AdvanceMeasuredTime AdvanceOrder AnswerChallenge
+        ApproveLeavers ApproveRecovery AskForPasskey AssignApplicationName BarImport BeginEnrolment
+        BlockUser CancelEnrolment ChangeNames ChangePassword ChangeSettings ChangeSigningKey
+        Checkpoint ChoosePassword ClaimReminder Conclude ConcludeAll ConfirmCall CorrectTime
+        CreateToken DecideLinks DeleteUser DiscardToken DisconnectUser DismissFraudReport
+        DisownLogin DisputeChange EditDirectory EditNode EditProvider EditSource EnableFeature
+        EndAccess EndCall EndClientSession EndDrill EndLapsedGrants EndLapsedSessions
+        EndOtherSessions EndRun EndSessions EndTicket EnterClient ErasePerson ExportDevices
         ForgetBrowsers ForgetGateway Found GiveAppKey HandIn HoldReply HoldUser InviteApp
-        InvitePeople IssueAccessPass IssueLetter KeepAnswer LearnClient LearnServer
-        LinkEntraByName LoseDevice NoteAccounting NoteActivity NoteAlerts NoteBackup
-        NoteCoverage NoteDownload NoteDrillRequests NoteFingerprints NoteForwarded NoteGateways
-        NoteInvited NoteMailTest NoteNotified NotePasskeySynced NoteProgress NoteReportMailed
-        NoteKeyOwners
-        NoteTest NoteUse NoteVerification OpenPortalSession OpenRequest OpenSession PutCampaign
-        PutCertificate PutDictionary PutPolicy PutRecording PutRole ReclaimLeases
-        RecordIncidents RecordIncomplete Recover RedeemLogin RefreshTokens RememberBrowser
-        RemindCampaign RemoveApp RemoveCampaign RemoveClient RemoveDictionary RemoveDirectory
-        RemoveGroup RemoveNode RemoveNote RemovePolicy RemoveProvider RemoveRecording RemoveRole
-        RemoveScimGroup RemoveSource RenameDevice RenameGroup RenewCertificate RenewLease
-        RenewPassword RenewPin ReplaceCodes RequestRecovery RequestRun Reseal ResetGuesses
-        ResyncDevice RetireKeys ReturnLease ReviewDisconnects RevokeAccessPass RevokeDevice
-        RevokeToken ScheduleBackups SetAcme SetAttestationRoots SetDeputy SetEapCertificate
-        SetEntraLink SettleAuditNotices SettleDisconnects SettleLogouts ShowSetupList
-        SignHistory SkipPrompt StartChallenge StartDrill StartReminders StepUp StopBackups
-        StopDrill SubscribeApp SweepLeavers SyncGroups TrackEmails UnlinkUser UnsubscribeApp
-        UseKey WithdrawInvitation
+        InvitePeople IssueAccessPass IssueLetter KeepAnswer LearnClient LearnServer LinkEntraByName
+        LoseDevice NoteAccounting NoteActivity NoteAlerts NoteBackup NoteCoverage NoteDownload
+        NoteDrillRequests NoteFingerprints NoteForwarded NoteGateways NoteInvited NoteKeyOwners
+        NoteMailTest NoteNotified NotePasskeySynced NoteProgress NoteReportMailed NoteTest NoteUse
+        NoteVerification OpenPortalSession OpenRequest OpenSession PutCampaign PutCertificate
+        PutDictionary PutPolicy PutRecording PutRole ReclaimLeases RecordIncidents RecordIncomplete
+        Recover RedeemLogin RefreshTokens RememberBrowser RemindCampaign RemoveApp RemoveCampaign
+        RemoveClient RemoveDictionary RemoveDirectory RemoveGroup RemoveNode RemoveNote RemovePolicy
+        RemoveProvider RemoveRecording RemoveRole RemoveScimGroup RemoveSource RenameDevice
+        RenameGroup RenewCertificate RenewLease RenewPassword RenewPin ReplaceCodes
+        RequestInvitation RequestRecovery RequestRun Reseal ResetGuesses ResyncDevice RetireKeys
+        ReturnLease ReviewDisconnects RevokeAccessPass RevokeDevice RevokeToken ScheduleBackups
+        SetAcme SetAttestationRoots SetDeputy SetEapCertificate SetEntraLink SettleAuditNotices
+        SettleDisconnects SettleLogouts ShowSetupList SignHistory SkipPrompt StartChallenge
+        StartDrill StartReminders StepUp StopBackups StopDrill SubscribeApp SweepLeavers SyncGroups
+        TrackEmails UnlinkUser UnsubscribeApp UseKey WithdrawInvitation
     }
 }
 
