@@ -77,7 +77,7 @@ pub struct ConfigurationPlan {
     /// Consequences that the changes do not show, such as users who would be disabled.
     pub warnings: Vec<String>,
     /// Identifies the configuration, its changes, and the records before them.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub digest: String,
 }
 

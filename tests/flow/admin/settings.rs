@@ -94,6 +94,7 @@ fn a_change_counts_after_its_review_and_a_mistake_keeps_what_was_typed() {
 #[test]
 fn lists_switches_and_ticks_make_values_for_everybody_a_group_or_a_language() {
     flow(async |at| {
+        at.groups(&["sales"]).await;
         let mut tab = at.console("ann", "owner", &[]).await;
         let mut apply = async |page: &str, typed: &[(&str, &str)], expected: &str| {
             tab.open(page).await;

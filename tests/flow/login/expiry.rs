@@ -92,6 +92,7 @@ fn overlapping_network_inherits_the_date() {
 #[test]
 fn password_only_keeps_its_date_when_limited_to_a_group_and_back() {
     flow_from_level(4, async |at| {
+        at.groups(&["guests"]).await;
         at.client("vpn").await;
         let expiries = json!([{ "exemption": "password_only", "until": MARCH }]);
         edit(&at, json!({ "second_factor": "none", "expiries": expiries })).await;

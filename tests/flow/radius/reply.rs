@@ -16,6 +16,7 @@ fn told(answer: &Answer, kind: AttributeType) -> Vec<&[u8]> {
 #[test]
 fn a_user_is_told_what_the_rules_have_for_everybody_and_for_his_groups() {
     flow(async |at| {
+        at.groups(&["staff", "admins"]).await;
         let vpn = at.client_with("vpn", |it| {
             it.first_factor = text("none");
             it.require_user_match = Some(false);
@@ -85,6 +86,7 @@ fn first_matching_rule_wins_for_single_values_and_lists_add_up() {
 #[test]
 fn what_a_directory_says_is_filtered_and_rules_follow_it() {
     flow_of_three(async |at| {
+        at.groups(&["staff"]).await;
         at.directory(|_, password| {
             let said = || {
                 vec![

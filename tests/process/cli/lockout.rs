@@ -42,10 +42,12 @@ fn a_blocked_user_is_refused_until_unblocked_and_the_reason_is_shown() {
 #[test]
 fn a_block_says_when_it_ends_and_need_not_end() {
     let node = node_for_passcodes();
-    let said = node.cli(&["user", "block", "alice", "--reason", "left"]).done();
+    let said = node.cli(&["user", "block", "alice", "--reason", "left", "--seconds", "60"]).done();
     assert!(said.starts_with("alice blocked until 2"), "{said}");
     let block = ["user", "block", "alice", "--reason", "left", "--until-unblocked"];
-    let said = node.cli(&block).done();
-    assert!(said.starts_with("alice blocked until unblocked"), "{said}");
+    for arguments in [&block[..5], &block] {
+        let said = node.cli(arguments).done();
+        assert!(said.starts_with("alice blocked until unblocked"), "{said}");
+    }
     node.cli(&[&block[..], &["--seconds", "60"]].concat()).misused();
 }

@@ -10,7 +10,8 @@ fn a_user_is_added_shown_changed_and_deleted() {
     let add = ["user", "add", "Jo", "--full-name", "Jo Doe", "--mail", "jo@example.org"];
     let groups = ["--group", "vpn", "--group", "staff", "--password", "--format", "json"];
     let added = node.cli_with(&[&add[..], &groups].concat(), "correct horse\n").json();
-    assert_eq!(added, node.user("CORP\\JO"));
+    assert_eq!(added, node.user("JO@example.org"));
+    node.cli(&["user", "show", "jo@partner.example"]).refused();
     assert_eq!(added["username"], "jo");
     assert_eq!(added["full_name"], "Jo Doe");
     assert_eq!(added["mail"], "jo@example.org");
@@ -78,11 +79,12 @@ fn mistyped_group_is_refused_and_a_new_one_is_announced() {
     assert!(added.stderr.contains("group staff is new"), "{added}");
     let said = node.cli(&["user", "edit", "jo", "--group", "staf"]).refused();
     assert!(said.contains("did you mean \"staff\""), "{said}");
-    for (action, group) in [("join", "staf"), ("leave", "nobody")] {
-        let said =
-            node.cli(&["user", "bulk", action, "jo", "--target-group", group, "--yes"]).refused();
-        assert!(said.contains(&format!("group {group:?} not found")), "{said}");
-    }
+    let joined = node.cli(&["user", "bulk", "join", "jo", "--target-group", "staf", "--yes"]);
+    assert!(joined.stdout.contains("group \"staf\" not found"), "{joined}");
+    assert!(!joined.stderr.contains("is new"), "{joined}");
+    let leave = ["user", "bulk", "leave", "jo", "--target-group", "nobody", "--yes"];
+    let said = node.cli(&leave).refused();
+    assert!(said.contains("group \"nobody\" not found"), "{said}");
     node.cli(&["group", "show", "staf"]).refused();
     node.cli(&["group", "add", "temps"]).done();
     node.cli(&["group", "add-member", "temps", "jo", "nobody"]).refused();

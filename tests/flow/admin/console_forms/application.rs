@@ -70,6 +70,7 @@ fn the_password_of_a_person_never_comes_back() {
 #[test]
 fn a_form_that_is_saved_as_it_is_changes_nothing() {
     flow(async |at| {
+        at.groups(&["sales, north", "a: b"]).await;
         let mut tab = owner(&at).await;
         at.client_with("vpn", |policy| {
             policy.second_factor = text("call,app");
@@ -170,6 +171,7 @@ fn rules_for_groups_are_chosen_ordered_changed_and_removed() {
 #[test]
 fn the_count_is_the_same_with_the_index_and_leaves_out_what_cannot_work() {
     flow(async |at| {
+        at.groups(&["board"]).await;
         at.user("token").in_groups(&["sales"]).with_hotp().await;
         at.user("texted").await;
         at.add_phone("texted", "+442079460123", Contact::Text).await;

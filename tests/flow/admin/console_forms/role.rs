@@ -21,6 +21,7 @@ fn a_help_desk_for_a_misspelt_group_is_corrected_in_place() {
     flow(async |at| {
         let mut tab = owner(&at).await;
         at.user("carl").in_groups(&["Sales"]).await;
+        at.groups(&["sales"]).await;
         let bob = at.user("bob").with_password("horse").with_hotp().await;
         let body = api::GrantView { role: "helpdesk".to_owned(), groups: vec!["sales".to_owned()] };
         at.perform(api::AddAdministrator { user: "bob".to_owned(), body }).await.done();

@@ -151,14 +151,15 @@ fn preview_names_users_whom_a_change_of_primary_authentication_shuts_out() {
         at.directory(|name, _| (name == "synced").then(Default::default)).await;
         let vpn = at.client_with("vpn", |it| it.first_factor = text("local,corp")).await;
         let local = at.user("local").with_password(PASSWORD).with_hotp().await;
-        at.user("synced").with_hotp().await;
+        let synced = at.user("synced").with_hotp().await;
+        let typed = |counter| format!("{PASSWORD},{}", synced.passcode(counter));
         assert_eq!(vpn.login("local", &local.both(0)).await, Accepted);
-        assert_eq!(vpn.login("synced", &local.both(0)).await, Accepted);
+        assert_eq!(vpn.login("synced", &typed(0)).await, Accepted);
 
         let report = change(&at, "vpn", json!({ "first_factor": "local" })).await;
         assert_eq!(lines(&report), ["synced loses-access no-password"]);
         assert_eq!(access(&at, "synced", "vpn").await.rule, AccessRule::NoLocalPassword);
-        assert_eq!(vpn.login("synced", &local.both(1)).await, Rejected);
+        assert_eq!(vpn.login("synced", &typed(1)).await, Rejected);
 
         // A RADIUS server cannot be searched.
         let report = change(&at, "vpn", json!({ "first_factor": "corp" })).await;
@@ -167,7 +168,7 @@ fn preview_names_users_whom_a_change_of_primary_authentication_shuts_out() {
         assert_eq!(lines(&report), expected);
         assert_eq!(access(&at, "local", "vpn").await.verdict, AccessVerdict::Unknown);
         assert_eq!(vpn.login("local", &local.both(1)).await, Rejected);
-        assert_eq!(vpn.login("synced", &local.both(1)).await, Accepted);
+        assert_eq!(vpn.login("synced", &typed(1)).await, Accepted);
     });
 }
 

@@ -37,7 +37,7 @@ fn the_audit_speaks_in_sentences() {
             "” from jo’s account.",
             "updated jo’s account. Changed the email address from “jo@example.org” to “jo@example.com”.",
             "changed jo’s PIN. Set the PIN.",
-            "blocked jo. Reason: “laptop stolen”. Expires: 20",
+            "blocked jo. Reason: “laptop stolen”.",
             "disabled jo.",
             "” from the default to 45 minutes.",
             "changed ann’s roles. Assigned the owner role.",
@@ -53,6 +53,7 @@ fn the_audit_speaks_in_sentences() {
 #[test]
 fn the_audit_says_what_an_application_demands_in_the_words_of_its_form() {
     flow(async |at| {
+        at.groups(&["board", "sales"]).await;
         at.client("vpn").await;
         for demand in ["app,hotp", "text", "any"] {
             at.edit_client("vpn", |policy| policy.second_factor = text(demand)).await.done();

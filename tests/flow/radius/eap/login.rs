@@ -51,6 +51,7 @@ fn a_wrong_password_or_a_declined_question_keeps_a_device_out() {
 #[test]
 fn the_outer_name_decides_nothing() {
     flow(async |at| {
+        at.groups(&["guests"]).await;
         let wifi = Wifi::add(&at, |it| it.second_factor_of = texts(&["guests: none"])).await;
         at.user("guest").with_mschap(PASSWORD).in_groups(&["guests"]).await;
         at.user("boss").with_mschap(PASSWORD).with_hotp().await;

@@ -75,7 +75,7 @@ fn new_certificate(
     let mut params = CertificateParams::new([SERVER.to_owned()]).expect("a name");
     params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
     change(&mut params);
-    let key = KeyPair::generate().expect("a key");
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
     let made = params.self_signed(&key).expect("a certificate");
     let body = CertificateUpload {
         certificate: BASE64.encode(made.der()),

@@ -64,6 +64,7 @@ fn new_applications_check_passwords_as_the_portal_does_and_entra_checks_none() {
 #[test]
 fn an_edit_keeps_what_it_does_not_name() {
     flow(async |at| {
+        at.groups(&["staff", "board"]).await;
         at.add_web_client("wiki", oidc(), |_| {}).await;
         let policy = json!({
             "groups": [" staff", "", "staff", "board"], "second_factor_seconds": 600,

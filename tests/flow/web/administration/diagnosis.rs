@@ -81,6 +81,7 @@ fn a_set_up_warns_of_plain_http_and_of_what_entra_would_refuse() {
 fn a_set_up_warns_of_a_group_that_has_no_users() {
     flow(async |at| {
         at.user("jo").in_groups(&["staff"]).await;
+        at.groups(&["Staff", "board"]).await;
         at.add_web_client("wiki", oidc(), |it| it.groups = texts(&["Staff", "board"])).await;
         let said = warnings(&at, "wiki").await;
         assert_has(&said, r#"no users found in group "Staff" or "board", so no users can sign in"#);
@@ -126,6 +127,7 @@ fn the_latest_requests_say_why_one_was_refused_and_strangers_do_not_crowd_that_o
 #[test]
 fn a_test_login_applies_the_groups_of_a_web_application() {
     flow(async |at| {
+        at.groups(&["staff"]).await;
         at.add_web_client("wiki", oidc(), |it| it.groups = texts(&["staff"])).await;
         let jo = at.user("jo").with_password(PASSWORD).with_hotp().in_groups(&["staff"]).await;
         at.user("guest").with_password(PASSWORD).with_hotp().await;

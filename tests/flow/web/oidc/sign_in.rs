@@ -236,6 +236,7 @@ fn the_pages_speak_the_applications_language_and_keep_its_longest_request() {
 #[test]
 fn somebody_outside_the_groups_gets_no_code() {
     with_wiki(async |app| {
+        app.at.groups(&["finance"]).await;
         let (closed, mut tab) = (app.another("closed", |_| {}).await, app.at.web_tab());
         app.at.edit_client("closed", |it| it.groups = texts(&["finance"])).await.done();
         app.sign_in(&mut tab, &[]).await?;

@@ -111,6 +111,7 @@ fn a_block_ends_the_cookie_at_every_node_and_for_good() {
 #[test]
 fn a_cookie_ends_with_the_users_group_and_with_its_site() {
     flow(async |at| {
+        at.groups(&["guests"]).await;
         at.user("jo").with_password(PASSWORD).await;
         at.edit_user("jo", |it| it.groups = texts(&["staff"])).await.done();
         let policy = |it: &mut PolicyChange| {

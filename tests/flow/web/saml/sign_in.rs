@@ -90,6 +90,7 @@ fn a_forced_request_asks_for_both_factors_again() {
 #[test]
 fn a_passive_request_never_shows_a_page() {
     flow(async |at| {
+        at.groups(&["editors"]).await;
         let (mut tab, _) = signed_in(&at).await;
         let (passive, no_passive) = (request("IsPassive='true'", ""), ["Responder", "NoPassive"]);
         assert_eq!(ask(&mut tab, &passive).await.texts("NameID"), ["jo"]);
@@ -111,6 +112,7 @@ fn a_passive_request_never_shows_a_page() {
 #[test]
 fn somebody_outside_the_groups_is_told_so_and_can_go_back() {
     flow(async |at| {
+        at.groups(&["editors"]).await;
         let (mut tab, _) = signed_in(&at).await;
         at.edit_client("wiki", |it| it.groups = texts(&["editors"])).await.done();
         tab.open(&link(&request("", ""))).await;

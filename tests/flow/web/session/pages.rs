@@ -8,6 +8,7 @@ const NO_ACCESS: &str = "Your account does not have access to this application."
 #[test]
 fn somebody_outside_the_groups_learns_why_and_is_recorded_once() {
     flow(async |at| {
+        at.groups(&["sales"]).await;
         with_token(&at, "jo").await;
         let wiki = Application::add(&at, "wiki", |it| it.groups = texts(&["sales"])).await;
         let (canteen, mut tab) = (Application::canteen(&at).await, at.web_tab());

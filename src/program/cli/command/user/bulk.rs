@@ -144,11 +144,11 @@ pub(super) fn run(args: BulkArgs) -> Done {
     }
     let selecting = filter.as_ref().and_then(|it| it.group.clone());
     NewGroups::among(&node, selecting.as_slice()).refuse()?;
-    created.announce();
     let body = BulkSpec { action: args.action, group: args.target_group, users, filter, options };
     let prepared = node.call(PrepareBulkAction { body })?;
     let run = JobRun { node: &node, format: args.format, is_dry_run: args.dry_run };
     job::carry_out(&run, prepared, |count| {
+        created.announce();
         args.yes.confirm_reversible(&format!(
             "Apply {} to {}?",
             args.action,
