@@ -81,11 +81,42 @@ impl State {
         }
     }
 
+    /// Whether the held SCIM token `key` has given `user` a role since `earlier`, or has enabled an administrator
+    /// or its own former owner. That owner could otherwise come back with a copy.
+    pub(crate) fn exceeds_hold(&self, earlier: &Self, key: AccessId, user: UserId) -> bool {
+        let is_enabled = |state: &Self| state.user(user).is_some_and(|it| it.enabled);
+        let is_owner = self.key_owner(key).and_then(KeyOwner::user) == Some(user);
+        let grants = self.grants(user);
+        if is_enabled(self) && !is_enabled(earlier) {
+            return is_owner || !grants.is_empty();
+        }
+        grants.iter().any(|grant| !earlier.grants(user).contains(grant))
+    }
+
     /// Makes the hold of these keys last.
     pub(crate) fn keep_holding(&mut self, keys: Vec<AccessId>) {
         for key in keys {
             if let Some(KeyOwner::Present(user)) = self.key_owner(key) {
                 self.set_key_owner(key, Some(KeyOwner::Former(user)));
+            }
+        }
+    }
+
+    /// A transaction changes a key by replacing it. Its owner `before` still knows the secret, so the new key
+    /// has the same owner, and the same hold.
+    pub(crate) fn keep_owners_of_replaced_keys(&mut self, before: &Self) {
+        for (&key, &owner) in before.accesses.owners.iter() {
+            let Some(old) = before.accesses.get(key) else { continue };
+            if self.accesses.get(key) == Some(old) {
+                continue;
+            }
+            let Some((new, _)) = self.accesses.iter().find(|(_, it)| it.digest == old.digest)
+            else {
+                continue;
+            };
+            self.set_key_owner(new, Some(owner));
+            if before.is_key_held(key) {
+                self.keep_holding(vec![new]);
             }
         }
     }

@@ -113,6 +113,7 @@ impl Transaction {
             }
         }
         state.transactions.running = None;
+        state.keep_owners_of_replaced_keys(before);
         // The state remembers one request for each entry.
         state.requests = before.requests.clone();
         state.requests.note(self.id, at.index);

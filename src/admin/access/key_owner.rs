@@ -68,9 +68,9 @@ fn alert(state: &State, key: AccessId, now: Timestamp) -> Option<AlertView> {
         "Its administrative requests are denied"
     };
     let text = format!(
-        "An API key of {} belongs to {}, who lost access and may have a copy. {effect}. Replace \
+        "The API key {:?} belongs to {}, who lost access and may have a copy. {effect}. Replace \
          the key, or run: watchword key take-over {key}",
-        state.client(*client)?.name,
+        format!("{} {}", state.client(*client)?.name, access.label).trim_end(),
         owner_name(state, key)?
     );
     Some(AlertCode::ApiKeyHeld.about(key, text))

@@ -127,7 +127,8 @@ fn only_another_administrator_takes_a_held_key_over_and_then_answers_for_it() {
 
         let mut tab = at.console("ann", "administrator", &[]).await;
         tab.open("/applications/named/shop").await;
-        assert_says(&tab, "On hold: its owner, adam, lost access");
+        assert_says(&tab, "Owner: adam");
+        assert_says(&tab, "On hold");
         tab.open(&format!("/applications/take-over-key?id={}", key.key.id)).await;
         press(&mut tab, "Take over API key", &[]).await;
         assert_says(&tab, "Owner: ann");
@@ -155,5 +156,33 @@ fn upgrade_finds_the_owners_of_older_keys_in_the_audit_log() {
         list_users(&at, &second).await.refused();
         list_users(&at, &honest).await.done();
         assert_eq!(alerts(&at).await, 2);
+    });
+}
+
+#[test]
+fn key_keeps_its_owner_and_its_hold_when_a_file_changes_it() {
+    const KEY: &str = "wwk_000102030405060708090a0b0c0d0e0f_key-of-the-nightly-script-0123456789";
+    let file = |permissions: &str| {
+        let text = format!(
+            "applications.scripts.protocol.sdk = {{}}
+             keys.nightly = {{ application = 'scripts', permissions = [{permissions}], secret = '{KEY}' }}"
+        );
+        let configuration = toml::from_str(&text).expect("TOML");
+        let body = api::ConfigurationSpec { configuration, ..Default::default() };
+        api::ApplyConfiguration { query: Default::default(), body }
+    };
+    flow(async move |at| {
+        let list = async || at.perform_as(KEY, api::ListUsers { query: Default::default() }).await;
+        let dan = session(&at, "dan", "administrator").await;
+        at.perform_as(&dan, file("'users.see'")).await.done();
+        at.perform(file("'users.see', 'logins.see'")).await.done();
+        list().await.done();
+        remove_role(&at, "dan").await;
+        for permissions in ["'users.see', 'logins.see'", "'users.see'", "'users.see', 'users.edit'"]
+        {
+            at.perform(file(permissions)).await.done();
+            assert!(list().await.refused().contains("on hold"), "{permissions}");
+            assert_eq!(alerts(&at).await, 1);
+        }
     });
 }

@@ -25,6 +25,10 @@ use crate::user::User;
 use crate::user::device::{Device, Kind, PhoneOrigin};
 use crate::user::notice::NoticeAuthor;
 
+/// `apply` stores this text, so it never changes.
+const HELD_TOKEN: &str = "the SCIM token is on hold, so it cannot give or restore a role; replace \
+                          it, or take it over";
+
 /// Applies what a source reports about some of its people. A bad report stops no other, and a batch
 /// that is applied twice changes nothing more. The result is [`Applied::Synchronised`].
 ///
@@ -239,7 +243,8 @@ impl BatchInProgress<'_> {
         departures
     }
 
-    /// Updates a user, unless no owner could sign in afterwards. Groups can decide that.
+    /// Updates a user, unless no owner could sign in afterwards, or a held token would give a role. Groups can
+    /// decide both.
     fn update_safely(
         &self,
         state: &mut State,
@@ -250,15 +255,22 @@ impl BatchInProgress<'_> {
         if plan.user.is_none() && state.user(id).is_some() {
             return Err(PersonProblem::of_refusal(Refusal::IdTaken));
         }
-        let earlier = (!state.grants(id).is_empty()).then(|| state.clone());
+        let held_key = match self.command.actor {
+            Actor::Application { key, .. } if state.is_key_held(key) => Some(key),
+            _ => None,
+        };
+        let earlier = (held_key.is_some() || !state.grants(id).is_empty()).then(|| state.clone());
         self.update(state, id, plan.effect, update);
-        match earlier.filter(|earlier| state.has_shut_owners_out(earlier)) {
-            Some(earlier) => {
-                *state = earlier;
-                Err(PersonProblem::LastOwner)
-            }
-            None => Ok(()),
-        }
+        let Some(earlier) = earlier else { return Ok(()) };
+        let problem = if state.has_shut_owners_out(&earlier) {
+            PersonProblem::LastOwner
+        } else if held_key.is_some_and(|key| state.exceeds_hold(&earlier, key, id)) {
+            PersonProblem::Invalid(HELD_TOKEN.into())
+        } else {
+            return Ok(());
+        };
+        *state = earlier;
+        Err(problem)
     }
 
     fn update(&self, state: &mut State, id: UserId, effect: SyncEffect, update: UserUpdate) {

@@ -127,6 +127,9 @@ fn destination(alert: &AlertView) -> Destination {
         Certificate if alert.code == Some(api::AlertCode::ServiceAccountPasswordExpiring) => {
             to("View directory", &directory::page_of(subject), api::ShowDirectory::NEEDS)
         }
+        Certificate if alert.code == Some(api::AlertCode::ApiKeyHeld) => {
+            to("View applications", "applications", api::ListKeys::NEEDS)
+        }
         Certificate => to("View certificates", "certificate", api::ShowCertificate::NEEDS),
         Alone | Deputy | Codes => Destination::offline_mode(),
         Objection => Destination::objected_sign_ins(),

@@ -14,7 +14,7 @@ use crate::console::application::kind::{Kind, KindFields};
 use crate::console::application::policy::PolicyChoices;
 use crate::console::application::{is_built_in, page_of, privacyidea};
 use crate::console::component::{
-    Action, Actions, Card, Cell, Field, Form, SecretBox, Table, Text, View,
+    Action, Actions, Card, Cell, Field, Form, SecretBox, Table, Text, Tone, View,
 };
 use crate::console::shared::choice;
 use crate::console::shared::request::ConsoleRequest;
@@ -70,13 +70,10 @@ pub(crate) fn key_table<'a>(cx: &ConsoleRequest, keys: impl Iterator<Item = &'a 
         let take_over =
             Action::link("Take over", address("applications/take-over-key", [("id", &*key.id)]))
                 .about(&name);
-        let owner = match &key.owner {
-            Some(owner) if key.held => format!("On hold: its owner, {owner}, lost access"),
-            Some(owner) => format!("Owner: {owner}"),
-            None => String::new(),
-        };
+        let owner = key.owner.as_ref().map(|owner| format!("Owner: {owner}")).unwrap_or_default();
         let [used, ends] =
             [&key.used, &key.expires].map(|time| Cell::text(time.as_deref().unwrap_or("Never")));
+        let ends = if key.held { Cell::pill(Tone::Warn, "On hold") } else { ends };
         vec![
             Cell::text(name).note(owner),
             Cell::text(permissions_in_words(key.permissions.iter().map(String::as_str)))
@@ -85,7 +82,7 @@ pub(crate) fn key_table<'a>(cx: &ConsoleRequest, keys: impl Iterator<Item = &'a 
             ends,
             Cell::actions(
                 take_over
-                    .when(cx.may::<TakeOverKey>())
+                    .when(key.held && cx.may::<TakeOverKey>())
                     .into_iter()
                     .chain(remove.when(cx.may::<RemoveKey>())),
             ),
