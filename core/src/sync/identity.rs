@@ -6,7 +6,7 @@
 //! * by the same whole username, if the account has no role and never was a leaver's, or
 //! * because an administrator has [confirmed](super::candidate) that pair.
 //!
-//! An email address never counts, nor does a name without its domain.
+//! An email address never counts, nor does an alias or a name without its domain.
 
 use super::{Linking, Presence, ScimRecord, SourceLink, SourcePerson, Standing, SyncSource};
 use crate::id::{SourceId, UserId};
@@ -16,8 +16,8 @@ use crate::time::DAY_MS;
 use crate::user::name_index::FullName;
 use crate::user::{User, UserEntry};
 
-/// The hexadecimal digits of a UUID.
-const UUID_DIGITS: usize = 32;
+/// Nobody types or reuses a hexadecimal ID of this length. A UUID has 32 digits.
+const RANDOM_ID_DIGITS_MIN: usize = 20;
 
 impl State {
     /// Whether the rules above hold.
@@ -66,9 +66,12 @@ impl State {
                 person.names.iter().any(|it| it.has_domain() && it.user == name.user);
             name.has_domain() || !has_whole_form || self.is_only_directory(id)
         };
+        // An alias may be a shared address, such as sales@example.org.
+        let is_username =
+            |name: &FullName| name.user == record.name && self.has_username(record, name);
         self.grants(user).is_empty()
             && !was_leaver
-            && person.names.iter().filter(is_whole).any(|name| self.has_username(record, name))
+            && person.names.iter().filter(is_whole).any(is_username)
     }
 
     /// Whether no other directory has users. The account name of a local user can then only be in this one.
@@ -202,14 +205,23 @@ impl ScimRecord {
         let is_name = id.contains('@')
             || names.any(|name| name.as_str() == id)
             || mail.split('@').next() == Some(id.as_str());
-        !id.is_empty() && !is_name && looks_generated(&id)
+        !is_name && (self.has_random_id() || is_employee_number(&id))
+    }
+
+    /// Whether the `externalId` alone proves an identity. An employee number may be a placeholder, or be
+    /// given out again, so it counts only together with the full name.
+    pub fn has_random_id(&self) -> bool {
+        let id = &self.external_id;
+        let is_hexadecimal = id.bytes().all(|it| it.is_ascii_hexdigit() || it == b'-');
+        // Okta's ids begin with "00u", and a GUID in Base64 ends in "==".
+        is_hexadecimal && id.len() >= RANDOM_ID_DIGITS_MIN
+            || id.starts_with("00u")
+            || id.ends_with("==")
     }
 }
 
-fn looks_generated(id: &str) -> bool {
-    let digits = id.bytes().filter(u8::is_ascii_digit).count();
-    let is_uuid =
-        id.len() >= UUID_DIGITS && id.bytes().all(|it| it.is_ascii_hexdigit() || it == b'-');
-    // Okta's ids begin with "00u", and a GUID in Base64 ends in "==".
-    is_uuid || id.starts_with("00u") || id.ends_with("==") || 2 * digits >= id.len()
+/// Such as `4711` or `e-4711`. With more letters, it may be made of initials and a year.
+fn is_employee_number(id: &str) -> bool {
+    let letters = id.chars().filter(|it| it.is_alphabetic()).count();
+    letters <= 1 && id.bytes().any(|it| it.is_ascii_digit())
 }

@@ -231,8 +231,9 @@ impl State {
         if person.presence != Presence::Active || self.groups_of_source(id).next().is_none() {
             return MembershipChange::default();
         }
-        // A leaver who comes back has no membership to lose.
-        let user = self.linked_user(id, person.object).filter(|(_, user)| !user.is_leaver());
+        // A leaver who comes back without a group has no access to lose, but may lose its stricter policy.
+        let user = self.linked_user(id, person.object);
+        let user = user.filter(|(_, user)| self.narrows_at_once() || !user.is_leaver());
         let old: BTreeSet<_> = user
             .into_iter()
             .flat_map(|(_, user)| self.mirrored_groups(user))

@@ -61,7 +61,8 @@ impl Handler<api::EditScimUser> for Admin {
                 return Err(Refusal::ChangedMeanwhile.into());
             }
             let old = UserAttributes::parse(&user.record.attributes)?;
-            if is_replaced(user, &old, &sent) && source.has_legacy(user) {
+            let is_another = is_replaced(user, &old, &sent) || is_repointed(user, &old, &sent);
+            if is_another && source.has_legacy(user) {
                 return Ok((vec![source.deleted(user)?], true));
             }
             source.check_return(user, &old, &sent)?;
@@ -203,8 +204,9 @@ impl<'a> ScimSource<'a> {
     fn returning(self, sent: &UserAttributes) -> Option<ScimUser<'a>> {
         let same = self.state.users_by_external_id(self.id, &sent.external_id).into_iter();
         let is_leaver = |one: &ScimUser<'_>| {
-            UserAttributes::parse(&one.record.attributes)
-                .is_ok_and(|old| one.record.is_deleted || !old.is_active())
+            UserAttributes::parse(&one.record.attributes).is_ok_and(|old| {
+                (one.record.is_deleted || !old.is_active()) && !is_namesake(*one, &old, sent)
+            })
         };
         same.filter_map(|(_, user)| self.own(user))
             .filter(|one| one.record.has_permanent_id(one.user))
@@ -263,9 +265,19 @@ impl<'a> ScimSource<'a> {
 
 /// Whether `user`, who has the attributes `old`, is a leaver, and `new` is another person.
 fn is_replaced(user: ScimUser<'_>, old: &UserAttributes, new: &UserAttributes) -> bool {
-    let is_namesake =
-        new.is_active() && old.is_named_unlike(new) && !user.record.has_permanent_id(user.user);
-    !old.is_active() && (old.is_other_than(new) || is_namesake)
+    !old.is_active() && (old.is_other_than(new) || new.is_active() && is_namesake(user, old, new))
+}
+
+/// Whether `new` has another full name than `user`, and no ID proves that it is the same person anyway.
+fn is_namesake(user: ScimUser<'_>, old: &UserAttributes, new: &UserAttributes) -> bool {
+    old.is_named_unlike(new)
+        && !(user.record.has_permanent_id(user.user) && user.record.has_random_id())
+}
+
+/// Whether an edit gives `user` both the ID and the full name of another person. A client that matches by
+/// username sends that if it has missed the departure of the name's former holder.
+fn is_repointed(user: ScimUser<'_>, old: &UserAttributes, new: &UserAttributes) -> bool {
+    user.record.has_permanent_id(user.user) && old.is_other_than(new) && old.is_named_unlike(new)
 }
 
 /// The record with these attributes. A user who exists stays in the groups.

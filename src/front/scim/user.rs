@@ -66,9 +66,18 @@ pub(crate) async fn modify(caller: &ScimCaller, id: &str, body: &Value) -> ScimR
     let patch::Operations { changes, errors } = patch::parse_each(body, &USER)?;
     let last = changes.iter().rfind(|change| change.target.path.starts_with("active"));
     let deactivates = last.is_some_and(|change| change.value == Some(Value::Bool(false)));
+    let apply = |old: Object| {
+        let was_inactive = old.get("active") == Some(&Value::Bool(false));
+        let mut user = patch::apply(&USER, old, &changes)?;
+        // Only `true` brings a leaver back. Removing the attribute does not.
+        if was_inactive {
+            user.entry("active").or_insert(Value::Bool(false));
+        }
+        Ok(user)
+    };
     let changed = match errors.into_iter().next() {
         Some(error) => Err(error),
-        None => change(caller, id, &[], |old| patch::apply(&USER, old, &changes)).await,
+        None => change(caller, id, &[], apply).await,
     };
     match changed {
         Err(error) if deactivates => deactivate_despite(caller, id, error).await,

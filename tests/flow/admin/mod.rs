@@ -3,7 +3,7 @@
 mod application_options;
 mod configuration;
 mod console_forms;
-mod evidence;
+pub(crate) mod evidence;
 mod history;
 mod idle_timeout;
 mod impact;

@@ -13,7 +13,7 @@ use crate::admin::owner::{PASSWORD, appoint};
 use crate::harness::{Accepted, Nas, Outcome as _, Scene, User, text};
 
 /// Adds a user with a role, and returns the secret of a session.
-pub(super) async fn session(at: &Scene, name: &str, role: &str) -> String {
+pub(crate) async fn session(at: &Scene, name: &str, role: &str) -> String {
     let passcode = Some(at.user(name).with_password(PASSWORD).with_hotp().await.passcode(0));
     appoint(at, name, role).await;
     let username = name.to_owned();

@@ -6,11 +6,14 @@ use serde_json::{Value, json};
 use watchword_api::{self as api, UserState};
 
 use super::client::{ScimClient, patch};
+use crate::admin::evidence::session;
 use crate::admin::owner::{PASSWORD, appoint};
 use crate::harness::{
     Accepted, Outcome as _, Rejected, Scene, assert_says, flow, flow_from_level,
     flow_of_three_at_level, press, text, texts,
 };
+
+const UUID: &str = "5f0c2a9e-7b3d-4c61-9a1e-0d6b8c2f4a71";
 
 /// Adds jo with this `externalId` and with recovery codes. Returns the SCIM id.
 async fn enrolled(client: &ScimClient, external_id: &str) -> String {
@@ -57,6 +60,119 @@ fn fifty_scim_leavers_are_refused_at_once_and_return_with_their_tokens_groups_an
         assert_eq!(at.view("user49").await.groups, ["staff"]);
         assert_eq!(at.look(|state| state.administrators().count()), 1);
     });
+}
+
+#[test]
+fn clearing_active_brings_no_leaver_back() {
+    flow(async |at| {
+        let client = ScimClient::connect(&at, "idp").await;
+        let id = enrolled(&client, UUID).await;
+        client.set_active(&id, false).await;
+        for operation in [
+            json!({ "op": "remove", "path": "active" }),
+            json!({ "op": "replace", "path": "active", "value": null }),
+            json!({ "op": "replace", "value": { "active": null, "title": "x" } }),
+        ] {
+            client.expect(200, &format!("PATCH /Users/{id}"), patch(json!([operation]))).await;
+            assert_eq!(standing(&at).await, (UserState::Disabled, 1), "{operation}");
+        }
+    });
+}
+
+#[test]
+fn another_name_inherits_an_account_only_by_a_random_id() {
+    for (external_id, methods) in [("js1990", 0), ("0", 0), ("4711", 0), (UUID, 1)] {
+        flow(async move |at| {
+            let client = ScimClient::connect(&at, "idp").await;
+            let john = client.add("/Users", smith_with("John", external_id)).await;
+            at.add_codes("jo", 2).await;
+            client.expect(204, &format!("DELETE /Users/{john}"), Value::Null).await;
+            client.add("/Users", smith_with("Jane", external_id)).await;
+            assert_eq!(standing(&at).await, (UserState::Enabled, methods), "{external_id}");
+        });
+    }
+}
+
+#[test]
+fn active_user_does_not_become_another_person() {
+    flow(async |at| {
+        let client = ScimClient::connect(&at, "idp").await;
+        let john = client.add("/Users", smith_with("John", UUID)).await;
+        at.add_codes("jo", 2).await;
+        let jane = smith_with("Jane", &UUID.replace('1', "2"));
+        client.expect(404, &format!("PUT /Users/{john}"), jane.clone()).await;
+        client.add("/Users", jane).await;
+        assert_eq!(standing(&at).await, (UserState::Enabled, 0));
+    });
+}
+
+#[test]
+fn alias_of_a_local_user_links_nobody() {
+    flow(async |at| {
+        at.user("real").with_hotp().await;
+        let body =
+            api::NamesEdit { add: vec!["sales@example.org".to_owned()], ..Default::default() };
+        at.perform(api::EditNames { user: "real".to_owned(), body }).await.done();
+        let client = ScimClient::connect(&at, "idp").await;
+        client.expect(409, "POST /Users", json!({ "userName": "sales@example.org" })).await;
+        assert_eq!(at.view("real").await.devices.len(), 1);
+    });
+}
+
+#[test]
+fn user_who_is_deleted_and_posted_again_keeps_the_policy_of_an_emptied_group() {
+    flow(async |at| {
+        let token = at.user("jo").with_hotp().await;
+        let client = ScimClient::connect(&at, "idp").await;
+        let jo = json!({ "userName": "jo", "externalId": UUID });
+        let id = client.add("/Users", jo.clone()).await;
+        client
+            .add("/Groups", json!({ "displayName": "strict", "members": [{ "value": id }] }))
+            .await;
+        let vpn = at.client_with("vpn", |it| {
+            it.first_factor = text("none");
+            it.second_factor_of = texts(&["strict: app"]);
+        });
+        let vpn = vpn.await;
+        client.expect(204, &format!("DELETE /Users/{id}"), Value::Null).await;
+        client.add("/Users", jo).await;
+        assert_eq!(standing(&at).await, (UserState::Enabled, 1));
+        assert_eq!(vpn.login("jo", &token.passcode(0)).await, Rejected);
+    });
+}
+
+#[test]
+fn held_token_neither_reactivates_its_owner_nor_gives_a_role() {
+    flow(async |at| {
+        let eve = session(&at, "eve", "administrator").await;
+        let body = api::ScimSourceSpec { name: "idp".to_owned(), limits: None };
+        let token = at.perform_as(&eve, api::AddScimSource { body }).await.done().token;
+        let client = ScimClient { at: at.clone(), token };
+        let user = json!({ "userName": "eve", "externalId": UUID });
+        client.expect(409, "POST /Users", user.clone()).await;
+        decide(&at, true).await;
+        let id = client.add("/Users", user).await;
+        let ann = client.add_user("ann").await;
+        let desk = client.add("/Groups", json!({ "displayName": "desk" })).await;
+        let body = api::GrantView { role: "helpdesk".to_owned(), groups: Vec::new() };
+        at.perform(api::AddGroupRole { name: "desk".to_owned(), body }).await.done();
+        client.set_active(&id, false).await;
+
+        let activate = json!([{ "op": "replace", "path": "active", "value": true }]);
+        client.expect(400, &format!("PATCH /Users/{id}"), patch(activate)).await;
+        assert_eq!(at.view("eve").await.state, UserState::Disabled);
+        let join = json!([{ "op": "add", "path": "members", "value": [{ "value": ann }] }]);
+        client.send(&format!("PATCH /Groups/{desk}"), patch(join)).await;
+        assert!(at.view("ann").await.groups.is_empty());
+        client.set_active(&ann, false).await;
+        assert_eq!(at.view("ann").await.state, UserState::Disabled);
+    });
+}
+
+fn smith_with(given_name: &str, external_id: &str) -> Value {
+    let mut user = smith(given_name);
+    user["externalId"] = json!(external_id);
+    user
 }
 
 /// A user as Entra ID sends it by default.
