@@ -39,7 +39,8 @@ pub enum Refusal {
     TokenKeyTaken,
     /// Somebody else may have the token.
     #[error(
-        "a token with this secret key was revoked; use a new key, or add the token with --revive"
+        "a token with this secret key was revoked, or its user was deleted; use a new key, or add the \
+         token with --revive"
     )]
     TokenKeyRevoked,
     /// Somebody else may know the key.

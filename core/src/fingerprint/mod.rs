@@ -47,6 +47,8 @@ pub(crate) struct FormerToken {
     pub(crate) used: UsedUp,
     /// False if it only went with its user.
     pub(crate) is_revoked: bool,
+    /// It went with a deleted user, and returns only with that user, or if it is revived.
+    pub(crate) is_reserved: bool,
 }
 
 impl SecretFingerprint {

@@ -9,6 +9,8 @@ use crate::id::DeviceId;
 use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
+use crate::time::DAY_MS;
+use crate::user::User;
 use crate::user::device::{Device, Kind, Oath};
 use crate::user::import::UsedUp;
 
@@ -61,9 +63,38 @@ impl State {
         following.take_while(move |((other, _), ())| *other == key).map(|((_, id), ())| *id)
     }
 
-    /// Whether a token with this key was revoked.
+    /// Whether a token with this key was revoked, or went with a deleted user.
     pub fn is_token_key_revoked(&self, key: SecretFingerprint) -> bool {
-        self.former_token(key).is_some_and(|former| former.is_revoked)
+        self.former_token(key).is_some_and(|former| former.is_revoked || former.is_reserved)
+    }
+
+    /// Whether the deleted user's token `id` keeps others from having its key.
+    pub fn reserves_token_key(&self, id: DeviceId) -> bool {
+        let key = self.deleted.devices.get(&id).and_then(|device| device.kind.fingerprint());
+        key.and_then(|key| self.former_token(key)).is_some_and(|former| former.is_reserved)
+    }
+
+    /// Whether a deleted user's token can return with the user.
+    pub(crate) fn can_restore_token_key(&self, token: &Kind) -> bool {
+        let former = token.fingerprint().and_then(|key| self.former_token(key));
+        self.check_token_key(token, true).is_ok() && former.is_none_or(|it| !it.is_revoked)
+    }
+
+    /// Keeps an unchanged file from adding a deleted user again with the token `id`. A new account that was
+    /// never used or restricted is a mistake that is being corrected, so its keys stay free.
+    pub(crate) fn reserve_token_key(&mut self, id: DeviceId, user: &User) {
+        let oath = self.deleted.devices.get(&id).and_then(|device| device.oath());
+        let is_unused = oath.is_some_and(|oath| oath.used_up() == UsedUp::default());
+        let is_new = self.time.ms_since(user.created) < DAY_MS;
+        let is_mistake = is_unused && is_new && user.enabled && user.block.is_none();
+        self.set_token_key_reserved(id, !is_mistake);
+    }
+
+    pub(crate) fn set_token_key_reserved(&mut self, id: DeviceId, is_reserved: bool) {
+        let key = self.deleted.devices.get(&id).and_then(|device| device.kind.fingerprint());
+        if let Some(former) = key.and_then(|key| self.fingerprints.former_tokens.get_mut(&key)) {
+            former.is_reserved = is_reserved;
+        }
     }
 
     /// Each set of tokens that share a key, so that a passcode works once for each. Only earlier releases
@@ -105,7 +136,9 @@ impl State {
             && let Some(oath) = Arc::make_mut(device).oath_mut()
         {
             oath.continue_after(used);
-            self.fingerprints.former_tokens.insert(key, FormerToken { used, is_revoked: false });
+            self.fingerprints
+                .former_tokens
+                .insert(key, FormerToken { used, ..FormerToken::default() });
         }
     }
 

@@ -138,6 +138,7 @@ layouts! { V6:
     struct FormerToken {
         used: UsedUp,
         is_revoked: bool,
+        is_reserved: bool,
     }
 
     struct NoteFingerprints {

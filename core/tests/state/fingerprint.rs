@@ -70,6 +70,7 @@ proptest! {
         let mut replica = company(FEATURE_LEVEL);
         let mut used = 0;
         let mut is_revoked = false;
+        let mut went_with_user = false;
         for (n, step) in (1..).zip(steps) {
             let live = replica.state.devices().next().map(|(id, _)| id);
             let command: Command = match (step, live) {
@@ -94,10 +95,14 @@ proptest! {
                 Step::Revive(_) if is_done => is_revoked = false,
                 Step::Add(user) if !is_done => {
                     let is_there = replica.state.user(user_id(user)).is_some();
-                    prop_assert!(is_revoked || live.is_some() || !is_there);
+                    prop_assert!(is_revoked || went_with_user || live.is_some() || !is_there);
                 }
+                Step::Add(_) => prop_assert!(!went_with_user),
                 _ => {}
             }
+            let has_token = replica.state.device_count() > 0;
+            let is_deleted_now = matches!(step, Step::Delete(_)) && live.is_some() && used > 0;
+            went_with_user = !has_token && (went_with_user || is_deleted_now);
             prop_assert!(replica.state.device_count() <= usize::from(!is_revoked));
             for (_, device) in replica.state.devices() {
                 prop_assert_eq!(device.oath().unwrap().used_up().counter, used);

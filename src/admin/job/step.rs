@@ -18,6 +18,7 @@ use watchword_core::id::{DeviceId, UserId};
 use watchword_core::provider::Medium;
 use watchword_core::user::UserEntry;
 use watchword_core::user::activation::CodeDigest;
+use watchword_core::user::device::Kind;
 use watchword_core::user::name_index::FullName;
 use watchword_core::user::reminder::CodeSeed;
 use watchword_core::{Command, Entry, Refusal, State};
@@ -138,7 +139,8 @@ impl Jobs {
             Step::Revoke { device, owner } => {
                 let is_there = state.device(device).is_some_and(|held| held.user == owner);
                 if owner.is_none() && state.rules().fingerprints_secrets {
-                    return Ok(is_there.then(|| Plan::of(DiscardToken { device }, [])));
+                    let is_left = is_there || state.reserves_token_key(device);
+                    return Ok(is_left.then(|| Plan::of(DiscardToken { device }, [])));
                 }
                 Ok(is_there.then(|| Plan::of(RevokeDevice { device }, [])))
             }
@@ -178,8 +180,8 @@ impl Jobs {
         let mut after = state.clone();
         rehearse(&mut after, command.clone())?;
         let delete = UserStep::Delete(Box::new(self.account_of(&after, added.id)?));
-        // A token with a serial number goes into stock when its user is deleted.
-        let tokens = added.devices.iter().filter(|device| !device.serial.is_empty());
+        // When its user is deleted, a token goes into stock, or its key may be reserved.
+        let tokens = added.devices.iter().filter(|device| matches!(device.kind, Kind::Oath { .. }));
         let tokens = tokens.map(|token| Step::Revoke { device: token.id, owner: None });
         let undo: Vec<_> = [Step::Change(added.id, delete)].into_iter().chain(tokens).collect();
         Ok(Plan::of(command, undo))

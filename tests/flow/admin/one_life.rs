@@ -172,7 +172,8 @@ fn a_restored_user_does_not_get_a_key_back_that_has_moved_on() {
             let vpn = company(&at, app()).await;
             let user = || "jo".to_owned();
             at.perform(api::DeleteUser { user: user(), query: Default::default() }).await.done();
-            add(&at, "ann", app()).await.done();
+            assert!(add(&at, "ann", app()).await.refused().contains("its user was deleted"));
+            add(&at, "ann", DeviceSpec { revive: true, ..app() }).await.done();
             assert_eq!(vpn.login("ann", &passcode(0)).await, Rejected);
             assert_eq!(vpn.login("ann", &passcode(1)).await, Accepted);
             if is_revoked {

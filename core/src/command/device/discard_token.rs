@@ -1,4 +1,4 @@
-//! Takes a token out of stock that was imported by mistake.
+//! Frees the key of a token that was imported by mistake.
 
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
@@ -7,8 +7,8 @@ use crate::command::{Apply, Moment, Refusal};
 use crate::id::DeviceId;
 use crate::state::State;
 
-/// Removes a token in stock without revoking its key, so that a corrected file can import it again. Its used
-/// passcodes stay used.
+/// Removes a token in stock without revoking its key, or frees the key of a deleted user's token. A corrected
+/// file can then import it again. Its used passcodes stay used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiscardToken {
     /// The token.
@@ -17,6 +17,10 @@ pub struct DiscardToken {
 
 impl Apply for DiscardToken {
     fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
+        if state.reserves_token_key(self.device) {
+            state.set_token_key_reserved(self.device, false);
+            return Ok(());
+        }
         let device = state.device(self.device).ok_or(Refusal::DeviceUnknown)?;
         if device.user.is_some() {
             return Err(Refusal::DeviceTaken);

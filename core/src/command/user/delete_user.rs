@@ -43,7 +43,10 @@ impl Apply for DeleteUser {
                     }
                     state.devices.insert(id, Arc::new(token));
                 }
-                None if kept.is_some() => state.set_device_aside(id),
+                None if kept.is_some() => {
+                    state.set_device_aside(id);
+                    state.reserve_token_key(id, &user);
+                }
                 None => drop(state.remove_device(id)),
             }
         }

@@ -92,8 +92,7 @@ fn present_name(state: &State, entry: &DeletedUser, former: &str) -> Option<Arc<
 fn restore_device(state: &mut State, user: UserId, entry: &DeletedUser, id: DeviceId) -> bool {
     if let Some(device) = state.deleted.devices.remove(&id) {
         // Two records with one key would accept each passcode twice.
-        if is_imported_again(state, &device) || state.check_token_key(&device.kind, false).is_err()
-        {
+        if is_imported_again(state, &device) || !state.can_restore_token_key(&device.kind) {
             state.forget_use_of(id);
             return false;
         }
