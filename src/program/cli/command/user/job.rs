@@ -103,10 +103,18 @@ pub(crate) fn run(command: JobCommand) -> Done {
         JobCommand::Stop(JobArgs { id, node }) => {
             print_line(&state(&node.call(StopJob { id, body: NoFields {} })?))
         }
-        JobCommand::Undo(JobArgs { id, node }) => {
-            print_line(&state(&node.call(UndoJob { id, body: NoFields {} })?))
-        }
+        JobCommand::Undo(JobArgs { id, node }) => undo(&Connection::open(&node)?, id),
     }
+}
+
+/// Undoes a job, waits for the end, and says whom that has skipped.
+fn undo(node: &Connection, id: String) -> Done {
+    let job = wait(node, node.call(UndoJob { id, body: NoFields {} })?)?;
+    for row in job.rows.iter().filter(|row| row.outcome == JobOutcome::Refused) {
+        print_note(&format!("skipped {}: {}", row.username, details(row)));
+    }
+    print_line(&state(&job))?;
+    check_complete(&job)
 }
 
 /// How a command carries out a job that it has prepared.
@@ -157,9 +165,14 @@ pub(super) fn carry_out(
         String::new()
     };
     print_note(&format!("job {id}: {}{undo}", state(&job)));
+    check_complete(&job)
+}
+
+fn check_complete(job: &JobView) -> Done {
     if job.state != JobState::Done {
         return Err(Failure::new(format!(
-            "the job stopped; to resume it, run: watchword user job start {id}"
+            "the job stopped; to resume it, run: watchword user job start {}",
+            job.id
         )));
     }
     check_skipped(job.counts.refused)
