@@ -53,20 +53,29 @@ const GROWING: [(&str, &str); 2] = [(".settings", "key"), ("audit --limit 1000",
 const ADDED_PERMISSIONS: [&str; 1] = ["users.provision"];
 /// Values that a backup does not know, or that a restore removes so that nothing is accepted twice:
 /// see `docs/operations/backup.md`.
-const CHANGED_BY_RESTORE: [&str; 9] = [
+const CHANGED_BY_RESTORE: [&str; 10] = [
     "bypass_until",
     "bypass_detail",
     "codes_left",
     "next_counter",
     "used",
     "restored_from",
+    "node_name",
     // An old server is no longer asked.
     "is_asked",
     "until",
     "advice",
 ];
-/// Unsafe defaults that finishing the upgrade replaces.
-const MOVED_BY_UPGRADE: [&str; 1] = ["require_tls"];
+/// What finishing the upgrade changes: unsafe defaults, and the advice about them. Each source syncs again.
+const MOVED_BY_UPGRADE: [&str; 6] = [
+    "require_tls",
+    "last_run",
+    // In the data of 1.1.0, a block has the former default end, and the portal is open beside a legacy server.
+    "user list[4].restrictions[0].until",
+    "user list[4].state_detail",
+    "client list[5].advice",
+    "client list[5].findings",
+];
 /// The fields of an application that depend on whether its old server is still asked.
 const FROM_OLD_SERVER: [&str; 2] = ["exceptions", "findings"];
 /// Settings whose default moves to a safe value when the upgrade is finished.
@@ -173,7 +182,7 @@ impl Release {
         [self.path("backup"), "--passphrase-file".to_owned(), passphrase.display().to_string()]
     }
 
-    /// Checks that `node` has everything that the release had. Lists and values whose names are in `changed`
+    /// Checks that `node` has everything that the release had. Lists and values whose names or paths are in `changed`
     /// may differ.
     #[track_caller]
     fn assert_held_by(&self, node: &Node, changed: &[&str]) {
@@ -218,6 +227,10 @@ fn compare(
                 if has_stopped_old_server && FROM_OLD_SERVER.contains(&name.as_str()) {
                     continue;
                 }
+                let field = format!("{path}.{name}");
+                if changed.contains(&field.as_str()) {
+                    continue;
+                }
                 let today = today.get(name);
                 let name = name.as_str();
                 let may_differ = changed.contains(&name)
@@ -226,7 +239,7 @@ fn compare(
                     || is_reworded && name == "value"
                     || had_unsafe_default && name == "value";
                 let held = if may_differ { today.unwrap_or(held) } else { held };
-                descend(format!("{path}.{name}"), held, today);
+                descend(field, held, today);
             }
         }
         (Value::Array(held), Value::Array(today)) => {
@@ -249,6 +262,14 @@ fn compare(
         }
         _ if held == today => {}
         _ => differences.push(format!("{path} is {today}, not {held}")),
+    }
+}
+
+/// Waits for the syncs that the end of an upgrade starts. No directory can be reached here.
+fn sync_scim_sources(node: &Node) {
+    let sources = node.cli(&["sync", "list", "--format", "json"]).json();
+    for source in sources.as_array().expect("a list").iter().filter(|it| it["kind"] == "scim") {
+        node.cli(&["sync", "run", source["name"].as_str().expect("a name")]).done();
     }
 }
 
@@ -312,6 +333,7 @@ fn what_a_release_has_stored_is_there_and_stays_after_an_upgrade() {
             node.cli(&["audit", "verify"]).done();
             let upgrade = node.cli(&["upgrade", "--finish", "--format", "json"]).json();
             assert_eq!(upgrade["feature_level"], upgrade["newest"]);
+            sync_scim_sources(&node);
             release.assert_held_by(&node, &MOVED_BY_UPGRADE);
             // The data must also be the same after a restart with the new rules.
             let (directory, _) = node.stop();
@@ -367,7 +389,7 @@ fn the_api_key_and_the_app_of_a_release_still_work() {
             let node = directory.serve_by(|command| set_clock(command, &clock));
             node.cli(&["user", "bypass", "cleo", "--withdraw"]).done();
             // With a temporary access pass, she would be asked for that first.
-            if release.text("holds.json").contains("user.issue_pass") {
+            if !node.user("cleo")["access_pass"].is_null() {
                 node.cli(&["user", "pass", "cleo", "--revoke"]).done();
             }
             // The folder has neither her password nor her PIN.

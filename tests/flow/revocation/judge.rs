@@ -132,9 +132,16 @@ impl Judge {
     }
 
     fn check_revocations(&self, rights: &BTreeSet<Right>, now: Timestamp) -> Result<()> {
+        // The script of all operations gives its own users a bypass, which names them and waives any policy.
+        let is_bypassed = |right: &Right| match right {
+            Right::SignIn { user, .. } if !self.users.contains(user) => {
+                self.state.user(*user).is_some_and(|it| it.bypass.is_some())
+            }
+            _ => false,
+        };
         for revocation in self.revocations.iter().filter(|it| it.holds_at(now)) {
             let scope = revocation.cause.scope();
-            if let Some(right) = rights.iter().find(|right| scope.contains(right)) {
+            if let Some(right) = rights.iter().find(|it| scope.contains(it) && !is_bypassed(it)) {
                 bail!("{right:?} exists despite {:?} by {:?}", revocation.cause, revocation.author);
             }
         }

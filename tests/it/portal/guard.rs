@@ -5,6 +5,10 @@ use crate::harness::{Certificates, Node, fetch};
 
 const PORTAL: &str = "/MultiFactorAuth";
 
+fn open_enrolment(node: &Node) {
+    node.cli(&["client", "edit", "portal", "--exempt", "unenrolled:9999-12-31"]).done();
+}
+
 /// Sends a request, and returns the head of the answer with its body.
 fn ask(node: &Node, certificates: &Certificates, path: &str, more: &[&str]) -> (u16, String) {
     let url = format!("{}{path}", address(node));
@@ -26,6 +30,7 @@ fn header<'a>(answer: &'a str, name: &str) -> Vec<&'a str> {
 fn other_sites_can_neither_contain_a_page_nor_send_a_form() {
     let certificates = Certificates::new();
     let node = node(&certificates, &[]);
+    open_enrolment(&node);
     let (status, said) = ask(&node, &certificates, "/", &[]);
     assert_eq!((status, &*header(&said, "location")), (303, &["/MultiFactorAuth/"][..]), "{said}");
 
@@ -119,6 +124,7 @@ fn a_browser_gets_a_page_whatever_address_it_asks_for() {
 fn what_goes_wrong_ends_on_a_page_that_says_so() {
     let certificates = Certificates::new();
     let node = node(&certificates, &[]);
+    open_enrolment(&node);
     // A browser with its cookies, behind a proxy that names another host.
     let browser = ["--location", "--cookie", "", "--header", "Sec-Fetch-Site: same-origin"];
     let open = |path: &str, more: &[&str]| {

@@ -45,6 +45,7 @@ fn a_host_in_the_dmz_passes_on_sign_ins_tokens_and_the_checks_of_proxies() {
     directory.cli(&["init"]).done();
     let node = directory.serve();
     node.import("username,password\njo,correct-horse\n");
+    node.cli(&["settings", "set", "invitation.needs_password", "0"]).done();
     let phone = Phone::new(&node, &certificates, "jo", "phone");
     let (_host, origin) = serve_portal(&node, &certificates);
     node.cli(&["settings", "set", "app.url", &origin]).done();

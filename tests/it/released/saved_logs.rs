@@ -20,12 +20,16 @@ fn saved_logs_of_a_release_verify_and_match_its_listings() {
         assert!(verified.contains("audit and sign-in logs verified"), "{verified}");
 
         let mut differences = Vec::new();
-        for (words, held) in release.listings() {
+        for (words, mut held) in release.listings() {
             let saved = match words[0] {
                 "audit" => open(&["audit", "read", "--format", "json"]),
                 "attempts" => open(&["audit", "read", "--sign-ins", "--format", "json"]),
                 _ => continue,
             };
+            // Only a cluster knows the record that an entry links to.
+            for entry in held.as_array_mut().expect("a list") {
+                entry.as_object_mut().expect("an entry").remove("target");
+            }
             compare(&words.join(" "), (&held, &saved.json()), &[], &mut differences);
         }
         assert!(differences.is_empty(), "{}: {differences:#?}", release.folder.display());

@@ -143,7 +143,7 @@ user delete new --yes
 device add jo hotp --key KEY
 device invite jo
 device list jo
-device resync DEVICE 338314 254676
+device resync DEVICE PASSCODE NEXT_PASSCODE
 device rename DEVICE Spare
 device revoke DEVICE
 device import tokens.csv
@@ -383,6 +383,8 @@ fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {
             .split(' ')
             .map(|word| match word {
                 "KEY" => KEY.of("jo").0.to_owned(),
+                "PASSCODE" => KEY.of("jo").passcode(4),
+                "NEXT_PASSCODE" => KEY.of("jo").passcode(5),
                 "REVISION" => {
                     let history = first.cli(&["settings", "history", "--format", "json"]).json();
                     history[0]["revision"].to_string()
