@@ -39,6 +39,8 @@ state_words! {
         UnsignedDropped = "unsigned_dropped",
         /// Applications send only the first value of a reply attribute.
         ReplyValueHidden = "reply_value_hidden",
+        /// An upstream RADIUS server no longer signs users in under these domains.
+        DomainUnknown = "domain_unknown",
         /// A change of a later release.
         #[serde(other)]
         Other = "other",
@@ -95,6 +97,10 @@ impl UpgradeEffectCode {
             Self::ReplyValueHidden => {
                 "These applications have a reply rule that never applies, because an earlier rule \
                  for everybody sets the same attribute. Move group rules before it."
+            }
+            Self::DomainUnknown => {
+                "An upstream RADIUS server has signed in local users under these domains. Upgraded \
+                 nodes deny that. Add the domains that are yours to user.realms."
             }
             Self::Other => "The changelog describes this change.",
         }

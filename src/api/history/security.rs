@@ -171,6 +171,8 @@ state_words! {
         InvitationWithoutPassword = "invitation_without_password",
         /// Inactive users stay enabled.
         InactiveUsers = "inactive_users",
+        /// Several tokens have one secret key.
+        SharedTokenKeys = "shared_token_keys",
         /// Wrong passwords lock nobody out.
         NoPasswordLockout = "no_password_lockout",
         /// Wrong passcodes lock nobody out.

@@ -171,6 +171,7 @@ impl SecurityCheckCode {
             Self::NoIdleTimeout => "Console sessions have an idle timeout",
             Self::CallerUnverified => "Caller verification is required",
             Self::InvitationWithoutPassword => "Invitations require the password",
+            Self::SharedTokenKeys => "Each token has its own key",
             Self::InactiveUsers => "Inactive users are disabled",
             Self::NoPasswordLockout => "Password lockout is enabled",
             Self::NoPasscodeLockout => "Passcode lockout is enabled",

@@ -148,6 +148,9 @@ fn upgrade_finds_the_owners_of_older_keys_in_the_audit_log() {
         let honest = add_key(&at, &ann, &["users.see"]).await;
         remove_role(&at, "adam").await;
         if !at.is_upgraded() {
+            let effects = at.perform(api::PreviewUpgrade {}).await.done().effects;
+            let held = effects.iter().find(|it| it.code == api::UpgradeEffectCode::KeyHeld);
+            assert_eq!(held.map(|it| it.affected.len()), Some(2), "{effects:?}");
             at.perform(api::FinishUpgrade { body: UpgradeEnd::default() }).await.done();
             at.wait(Duration::from_secs(5)).await;
         }

@@ -6,11 +6,16 @@ use watchword_api::{
     self as api, ClientEdit, ClientProtocol, ClientSpec, DeviceKind, DeviceSpec, DryRun, ImportRow,
     KeySpec, RadiusChange, RowOutcome, TokenImport, TokenRow, UploadedFile, UserSpec,
 };
+use watchword_core::command::{AddDevice, NewDevice};
 use watchword_core::factor::{Algorithm, Generator};
+use watchword_core::id::DeviceId;
 use watchword_core::sha256::sha256;
+use watchword_core::user::device::Kind;
+use watchword_keys::Owner;
 
 use crate::harness::{
-    Accepted, Nas, Outcome as _, Rejected, SECRET, Scene, flow, flow_from_level, minutes, text,
+    Accepted, Nas, Outcome as _, Rejected, SECRET, Scene, flow, flow_at_level, flow_from_level,
+    minutes, text,
 };
 
 const KEY: &[u8] = b"one key with one life";
@@ -244,5 +249,23 @@ fn a_rotation_can_be_taken_back_only_while_the_previous_secret_works() {
         for secret in [SECRET, "the second secret"] {
             assert!(set_secret(&at, "a", secret, 0).await.refused().contains("was replaced"));
         }
+    });
+}
+
+#[test]
+fn security_check_names_the_users_whom_an_earlier_release_has_given_one_key() {
+    flow_at_level(5, async |at| {
+        company(&at, hotp()).await;
+        let id = DeviceId([7; 16]);
+        let key = at.keys().seal(Owner::DeviceKey(id), KEY).expect("a seal");
+        let kind = Kind::hotp(key, Algorithm::Sha1, 6, 0);
+        let device = NewDevice { id, serial: "".into(), label: "".into(), kind };
+        let user = at.look(|state| state.find_user("ann")).expect("a name");
+        at.propose(AddDevice { user, device }).await;
+        finish_upgrade(&at).await;
+        at.wait(minutes(1)).await;
+        let report = super::security::check(&at).await;
+        let mut findings = report.recommendations.iter().map(|it| &it.finding);
+        assert!(findings.any(|it| it.ends_with("another token's key: ann and jo")), "{report:?}");
     });
 }

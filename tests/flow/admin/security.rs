@@ -11,7 +11,7 @@ use crate::harness::{
 };
 use crate::people::campaign;
 
-async fn check(at: &Scene) -> SecurityReport {
+pub(super) async fn check(at: &Scene) -> SecurityReport {
     at.perform(api::CheckSecurity {}).await.done()
 }
 

@@ -3,8 +3,8 @@
 use watchword_api::{self as api, UpgradeEnd};
 
 use crate::harness::{
-    Accepted, Nas, Outcome as _, Rejected, Scene, User, assert_says, flow, flow_of_three_at_level,
-    press, text, texts,
+    Accepted, Nas, Outcome as _, Rejected, Scene, User, assert_says, flow, flow_at_level,
+    flow_of_three_at_level, press, text, texts,
 };
 
 /// A gateway that has checked the password, and lets unknown users pass.
@@ -98,5 +98,24 @@ fn upstream_server_signs_in_no_namesake_of_another_domain() {
         for typed in ["jo", "jo@example.org", "EXAMPLE\\jo", "CONTOSO\\jo"] {
             assert_eq!(vpn.login(typed, "secret").await, Accepted, "{typed}");
         }
+    });
+}
+
+#[test]
+fn upgrade_lists_the_domains_that_an_upstream_server_can_no_longer_use() {
+    flow_at_level(5, async |at| {
+        at.directory(|_, _| Some(Vec::new())).await;
+        let vpn = at.client_with("vpn", |it| {
+            it.first_factor = text("corp");
+            it.second_factor = text("none");
+        });
+        let vpn = vpn.await;
+        at.user("jo").await;
+        at.set("user.realms", "contoso").await;
+        assert_eq!(vpn.login("CONTOSO\\jo", "secret").await, Accepted);
+        at.set("user.realms", "fabrikam").await;
+        let effects = at.perform(api::PreviewUpgrade {}).await.done().effects;
+        let unknown = effects.iter().find(|it| it.code == api::UpgradeEffectCode::DomainUnknown);
+        assert_eq!(unknown.map(|it| it.affected.join(", ")).as_deref(), Some("contoso"));
     });
 }

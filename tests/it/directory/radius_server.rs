@@ -342,7 +342,7 @@ fn an_accept_for_somebody_else_is_none() {
     assert_eq!(node.last_reason(), "the directory accepted another user");
     let secret = node.directory().path("far.secret").display().to_string();
     let edit = ["directory", "edit", "radius", "far", "--secret-file", &secret];
-    node.cli(&["settings", "set", "user.realms", "lab=lab.test"]).done();
+    node.cli(&["settings", "set", "user.realms", "lab, lab.test"]).done();
     for spelling in ["LAB\\Alice", "alice@lab.test", "ALICE"] {
         node.cli(&[&edit[..], &["--server", &liar(name_of(spelling))]].concat()).done();
         let counter = u64::try_from(node.attempts().len() - 1).expect("few");

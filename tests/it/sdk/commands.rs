@@ -139,6 +139,16 @@ audit verify
 clock
 upgrade
 user import users.csv
+user note new ticket
+user hold new --reason leave
+user release new
+user match users.csv
+user bulk unlock new --yes
+user connections new
+user disconnect new
+user delete new --yes
+user deleted
+user restore new
 user delete new --yes
 device add jo hotp --key KEY
 device invite jo
@@ -195,6 +205,7 @@ directory add ldap staff --server ldaps://127.0.0.1:1 --base dc=example --filter
 directory accounts staff wiki => refused
 directory groups staff vpn => refused
 directory units staff sales => refused
+directory ous staff sales => refused
 directory servers staff => no servers are available
 directory trust staff
 sync add staff --preset openldap
@@ -214,6 +225,8 @@ sync list
 sync show okta
 sync linked okta
 sync passed-over okta
+sync skipped okta
+sync namesakes okta
 sync waiting okta
 sync approve okta => no users are pending deprovisioning
 user unlink jo => is not linked to a sync source
@@ -263,8 +276,30 @@ user job undo 1-5f0c2a9e7b3d4c61 => job \"1-5f0c2a9e7b3d4c61\" not found
 site list
 site allow-alone Lisbon --hours 8 => site \"Lisbon\" not found
 site forbid-alone Lisbon => site \"Lisbon\" not found
+site enable-offline Lisbon --hours 8 => site \"Lisbon\" not found
+site disable-offline Lisbon => site \"Lisbon\" not found
+site resume => no leases to reclaim
 site reclaim => no leases to reclaim
 site report
+campaign add wave --group staff --goal enrol --deadline 2099-03-01
+campaign edit wave --deadline 2099-03-15
+campaign show wave
+campaign list
+campaign letters none => not found
+campaign remind none => not found
+campaign remove wave
+gateway list
+gateway disconnects
+gateway approve none => not found
+gateway dismiss none => not found
+gateway forget none 192.0.2.10 => not found
+drill list
+drill show => no drill
+drill start --site Lisbon => Lisbon
+drill stop => no drill
+report usage last-month
+report evidence
+audit review nobody
 backup-schedule show
 backup-schedule set --hours 6 --passphrase-file secret
 backup-schedule stop

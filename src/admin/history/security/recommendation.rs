@@ -189,6 +189,7 @@ impl Review {
         }
         if review.is_allowed(check, Permission::SeeUsers) {
             review.note(Code::SharedPhoneNumbers, Medium, shared_phone_numbers(state));
+            review.note(Code::SharedTokenKeys, High, shared_token_keys(state));
             review.note(Code::InactiveUsers, Low, inactive_users(check));
         }
         if review.is_allowed(check, Permission::SeeNodes) {
@@ -319,6 +320,19 @@ fn shared_phone_numbers(state: &State) -> Option<Failure> {
     Some(Failure {
         finding: format!("Phone numbers that belong to several users: {}", listed(numbers, "and")),
         why: "Whoever has the phone has the second factor of all these users.",
+        remedy: Remedy::FindUsers { search: first.to_string() },
+    })
+}
+
+/// Only earlier releases have accepted a key twice.
+fn shared_token_keys(state: &State) -> Option<Failure> {
+    let tokens = state.tokens_sharing_keys().into_iter().flatten();
+    let users = tokens.filter_map(|id| state.device(id)?.user);
+    let names: BTreeSet<_> = users.map(|id| state.own_name(id)).collect();
+    let first = names.first()?;
+    Some(Failure {
+        finding: format!("Users whose token has another token's key: {}", listed(&names, "and")),
+        why: "Each passcode works once for each of these tokens. Replace them.",
         remedy: Remedy::FindUsers { search: first.to_string() },
     })
 }
