@@ -66,7 +66,7 @@ pub struct User {
     pub has_enrolled: bool,
     /// Whether an earlier source has left a mail address for which it could not vouch.
     pub has_unvouched_mail: bool,
-    /// Whether the user was a leaver when the link to an earlier source ended.
+    /// Whether a source has ever deprovisioned the user.
     pub was_leaver: bool,
     /// How the user wants to be asked, where there is a choice.
     pub method: Option<Method>,

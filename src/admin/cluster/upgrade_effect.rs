@@ -33,7 +33,7 @@ fn effects(state: &State, upgraded: &State) -> Vec<UpgradeEffect> {
     effects.push(of_users(state, Code::BlockStays, state.users_with_default_block_end()));
     effects.extend(ldap(state));
     effects.extend(radius(state));
-    let domains = state.unknown_upstream_domains().into_keys().map(String::from);
+    let domains = state.unknown_upstream_domains().into_iter().map(String::from);
     effects.push(UpgradeEffect { code: Code::DomainUnknown, affected: domains.collect() });
     let held = upgraded.held_keys().map(|key| key.to_string());
     effects.push(UpgradeEffect { code: Code::KeyHeld, affected: held.collect() });

@@ -22,6 +22,8 @@ pub(super) struct Judge {
     vault: Vault,
     rights: BTreeSet<Right>,
     revocations: Vec<Revocation>,
+    /// Those with an end, even if they were lifted: an undo brings one back with its end.
+    timed: Vec<Revocation>,
     /// The users whom acts have added.
     pub(super) users: BTreeSet<UserId>,
     /// For each key of a token: how many of its passcodes are used up.
@@ -40,6 +42,7 @@ impl Judge {
             vault,
             rights,
             revocations: Vec::new(),
+            timed: Vec::new(),
             users: BTreeSet::new(),
             used: BTreeMap::new(),
             commands: BTreeSet::new(),
@@ -83,6 +86,7 @@ impl Judge {
                 self.commands.extend(names);
             }
         }
+        self.timed.extend(intent.revokes.iter().filter(|it| it.until.is_some()).cloned());
         self.revocations.extend(intent.revokes);
         let now = self.state.time();
         self.check_revocations(&self.rights, now).context("when it was acknowledged")?;
@@ -103,7 +107,7 @@ impl Judge {
         self.applied = index;
         let now = self.state.time();
         let rights = self.reader(keys).rights(now);
-        let expired = self.revocations.iter().filter(|it| !it.holds_at(now));
+        let expired = self.timed.iter().filter(|it| it.holds_at(earlier) && !it.holds_at(now));
         let expired: Vec<_> = expired.map(|it| it.cause.scope()).collect();
         for gained in rights.difference(&self.rights) {
             if expired.iter().any(|scope| scope.contains(gained)) && now > earlier {

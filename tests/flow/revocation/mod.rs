@@ -32,8 +32,8 @@ const ACTS: usize = 24;
 
 #[test]
 fn revoked_access_stays_revoked_in_a_few_histories() {
-    // The last three have found defects.
-    for seed in [1, 204, 208, 254] {
+    // These have found defects.
+    for seed in [204, 208, 254, 1229] {
         assert!(passes(seed).is_some(), "see above");
     }
 }

@@ -94,6 +94,11 @@ pub(super) fn disable_leaver(
             link.invitation = InvitationState::Unneeded;
         }
     });
+    if state.rules().links_by_identity
+        && let Some(user) = state.user_mut(id)
+    {
+        user.was_leaver = true;
+    }
     let earlier = state.user(id).cloned();
     let was_enabled = state.user_mut(id).is_some_and(|user| std::mem::take(&mut user.enabled));
     state.follow_memberships(id, earlier.as_deref());

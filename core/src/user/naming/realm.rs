@@ -3,7 +3,7 @@
 //! Watchword cannot know that `CONTOSO\jo` and `jo@vpn` mean `jo@example.org`. An administrator
 //! says so in the setting `user.realms`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use smol_str::SmolStr;
@@ -59,12 +59,12 @@ impl State {
     }
 
     /// The domains under which a RADIUS server may have recently signed in users who are not
-    /// [known to have them](State::has_domain_of), each with the number of those sign-ins.
-    pub fn unknown_upstream_domains(&self) -> BTreeMap<SmolStr, u64> {
+    /// [known to have them](State::has_domain_of).
+    pub fn unknown_upstream_domains(&self) -> BTreeSet<SmolStr> {
         let servers =
             self.directories().filter(|(_, it)| matches!(it.kind, DirectoryKind::Radius(_)));
         let servers: Vec<_> = servers.map(|(id, _)| id).collect();
-        let mut domains = BTreeMap::new();
+        let mut domains = BTreeSet::new();
         for (_, attempt) in self.attempts.iter_from(0) {
             let client = attempt.asker.client().and_then(|id| self.client(id));
             if let (Verdict::Accepted(_), Some(user), Some(client)) =
@@ -74,7 +74,7 @@ impl State {
                 && !self.has_domain_of(user, &attempt.username)
                 && let Ok(name) = FullName::canonical(&attempt.username)
             {
-                *domains.entry(name.domain).or_default() += 1;
+                domains.insert(name.domain);
             }
         }
         domains

@@ -31,7 +31,8 @@ pub(super) async fn import(world: &mut World) -> Result<Intent> {
     Ok(remember(world, &job, intent))
 }
 
-/// A file takes one name out of all groups. That names only the account with this whole name.
+/// A file takes one name out of all groups. That names only the account with this whole name, or one without
+/// a domain whose email address has this domain.
 pub(super) async fn update(world: &mut World) -> Result<Intent> {
     let name = world.some_name();
     let table = BASE64.encode(format!("username,groups\n{name},\n").as_bytes());
@@ -44,7 +45,9 @@ pub(super) async fn update(world: &mut World) -> Result<Intent> {
     for (id, user) in state.users_after(None).filter(|_| job.counts.changed > 0) {
         let names = user.names.iter().map(ToString::to_string);
         let has_changed = world.at.look(|now| now.user(id) != state.user(id));
-        if has_changed && names.chain([user.name.to_string()]).any(is_named) {
+        let by_mail = user.profile.mail.split_once('@').filter(|_| user.names.is_empty());
+        let by_mail = by_mail.map(|(_, domain)| format!("{}@{domain}", user.name));
+        if has_changed && names.chain([user.name.to_string()]).chain(by_mail).any(is_named) {
             intent = account::left(id, ADMITTING_GROUP).and(account::left(id, RESTRICTING_GROUP));
         }
     }

@@ -67,6 +67,16 @@ impl Sources {
         Self { records: Vec::new(), confirmed: Vec::new(), group }
     }
 
+    /// The provisioned accounts whose username a directory entry without an account wants, too.
+    fn contested_accounts(&self) -> Vec<UserId> {
+        let bare = |record: &Record| record.name.split('@').next().map(str::to_owned);
+        let waiting =
+            self.records.iter().filter(|it| it.kind == Kind::Directory && it.is_present());
+        let wanted: Vec<_> = waiting.filter(|it| it.account.is_none()).map(bare).collect();
+        let provisioned = self.records.iter().filter(|it| it.kind != Kind::Directory);
+        provisioned.filter(|it| wanted.contains(&bare(it))).filter_map(|it| it.account).collect()
+    }
+
     fn positions(&self, fits: impl Fn(&Record) -> bool) -> Vec<usize> {
         (0..self.records.len()).filter(|at| fits(&self.records[*at])).collect()
     }
@@ -177,6 +187,11 @@ async fn confirm_links_of(world: &mut World, source: &str) -> Result<Intent> {
     for pair in pairs {
         world.note(&format!("{} is {}", pair.username, pair.source_username));
         let account = world.judge.state().find_user(&pair.username)?.context("no such user")?;
+        let is_leaver =
+            |it: &Record| it.name == pair.source_username && it.status != Status::Active;
+        if world.sources.records.iter().any(is_leaver) {
+            intent = intent.and(Intent::taking(Scope::User(account)));
+        }
         world.sources.confirmed.push((account, pair.source_username));
         intent = intent.and(Intent::lifting(Cause::Left(account))).and(may_lose_groups(account));
     }
@@ -190,10 +205,14 @@ async fn confirm_links_of(world: &mut World, source: &str) -> Result<Intent> {
     Ok(intent)
 }
 
-/// After the correction and one confirmation, nobody has lost anything.
+/// After the correction and one confirmation, nobody has lost anything, unless the other source was waiting for
+/// the same username. An administrator must then rename one of the two.
 pub(super) async fn lay_off_everybody_by_mistake(world: &mut World) -> Result<Intent> {
     let everybody = world.sources.positions(Record::is_present);
-    let before = world.judge.rights().clone();
+    let mut before = world.judge.rights().clone();
+    for account in world.sources.contested_accounts() {
+        before.retain(|right| !Scope::User(account).contains(right));
+    }
     for status in [Status::Inactive, Status::Active] {
         let intent = set_status(world, &everybody, status).await?;
         world.judge(&format!("everybody is {status:?}"), intent).await?;
