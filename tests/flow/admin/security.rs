@@ -77,9 +77,7 @@ fn each_exception_has_its_users_its_uses_and_its_author() {
         assert_eq!(facts(Kind::TrustedNetwork, "vpn"), (Some(3), Some(0), recorded, false));
         assert_eq!(facts(Kind::ExemptUser, "vpn"), (Some(1), Some(1), recorded, false));
         assert_eq!(facts(Kind::Bypass, "All"), (Some(1), Some(0), recorded, true));
-        let enrolment = facts(Kind::UnenrolledUsers, "portal");
-        assert_eq!(enrolment, (Some(2), Some(0), Provenance::Default, false));
-        assert_eq!(report.exceptions.len(), 5);
+        assert_eq!(report.exceptions.len(), 4);
         assert!(!report.passed.contains(&Code::UnusedExceptions), "the log is too short to tell");
         assert_eq!(remedy(&report, Code::UnusedExceptions), None);
 

@@ -10,12 +10,14 @@ fn a_link_that_flaps_lets_no_passcode_in_twice() {
     const FLAPS: [(u64, u64); 5] = [(3, 2), (9, 3), (4, 4), (2, 16), (9, 2)];
     flow_with_deputy(async |it| {
         let names: Vec<_> = (0..2 * FLAPS.len()).map(|n| format!("user{n}")).collect();
+        let mut users = Vec::new();
         for name in &names {
-            it.head.user(name).with_password(PASSWORD).with_totp().await;
+            users.push(it.head.user(name).with_password(PASSWORD).with_totp().await);
         }
         until_leased(&it.deputy).await;
-        // All tokens have the same key. After each change, one more user begins to try.
-        let (typed, mut sent) = (it.alice.both(it.odd().await), Vec::new());
+        // After each change, one more user begins to try.
+        let step = it.odd().await;
+        let mut sent = Vec::new();
         let phases = FLAPS.iter().flat_map(|&(down, up)| [(true, down), (false, up)]);
         for (phase, (is_down, length)) in phases.enumerate() {
             if is_down {
@@ -24,9 +26,9 @@ fn a_link_that_flaps_lets_no_passcode_in_twice() {
                 it.deputy.reconnect()
             }
             it.head.wait(seconds(length)).await;
-            for name in &names[..=phase] {
+            for (name, user) in names[..=phase].iter().zip(&users) {
                 for vpn in [&it.head_vpn, &it.branch_vpn] {
-                    sent.push((name, vpn.send(&Question::login(name, &typed))));
+                    sent.push((name, vpn.send(&Question::login(name, &user.both(step)))));
                 }
             }
             it.head.wait(Duration::from_millis(10)).await;
@@ -38,8 +40,8 @@ fn a_link_that_flaps_lets_no_passcode_in_twice() {
             accepted.extend(answer.filter(|answer| answer.code == Accepted).map(|_| *name));
         }
         assert!(accepted.len() >= FLAPS.len() && !handed_in(&it.head).is_empty());
-        for name in &names {
-            let later = usize::from(it.head_vpn.login(name, &typed).await == Accepted);
+        for (name, user) in names.iter().zip(&users) {
+            let later = usize::from(it.head_vpn.login(name, &user.both(step)).await == Accepted);
             let during = accepted.iter().filter(|one| **one == name).count();
             assert!(during + later <= 1, "{name}: {during} and {later} times");
         }

@@ -70,6 +70,7 @@ fn one_request_chooses_a_deputy_and_warns_of_what_will_not_work() {
     flow_with_neighbour(async |it| {
         let at = &it.head;
         at.user("bo").in_groups(&["sales", "staff"]).await;
+        at.groups(&["Sails"]).await;
         let sales = |spec: &mut AloneSpec| spec.groups = vec!["sales".into(), "Sails".into()];
         let wrong = [
             (request("Lisboa", |_| {}), "available sites: Frankfurt and Lisbon"),

@@ -76,9 +76,8 @@ fn syslog_gets_a_login_that_was_decided_alone_with_its_mark_and_its_real_time() 
 fn the_record_is_whole_after_a_rekey_a_rename_an_erasure_and_a_dismissal() {
     flow_with_deputy(async |it| {
         let head = &it.head;
-        for name in ["erased", "dismissed"] {
-            head.user(name).with_password(PASSWORD).with_totp().await;
-        }
+        let erased = head.user("erased").with_password(PASSWORD).with_totp().await;
+        let dismissed = head.user("dismissed").with_password(PASSWORD).with_totp().await;
         until_leased(&it.deputy).await;
         head.run(Handles::rekey).await.done();
         it.cut().await;
@@ -87,10 +86,10 @@ fn the_record_is_whole_after_a_rekey_a_rename_an_erasure_and_a_dismissal() {
         head.edit_user("dismissed", |it| it.enabled = Some(false)).await.done();
         let (user, query) = ("erased".to_owned(), Deletion { erase: true });
         head.perform(api::DeleteUser { user, query }).await.done();
-        // All tokens have the same key.
-        let typed = it.alice.both(it.odd().await);
-        for name in ["alice", "erased", "dismissed"] {
-            assert_eq!(it.branch_vpn.login(name, &typed).await, Accepted, "{name}");
+        let step = it.odd().await;
+        let typed = it.alice.both(step);
+        for (name, user) in [("alice", &it.alice), ("erased", &erased), ("dismissed", &dismissed)] {
+            assert_eq!(it.branch_vpn.login(name, &user.both(step)).await, Accepted, "{name}");
         }
 
         head.news_of_log();

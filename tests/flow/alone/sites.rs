@@ -12,12 +12,13 @@ fn two_sites_are_alone_at_once_and_a_person_changes_from_one_to_the_other() {
         let it = Branch::set_up(at).await;
         let (head, oslo, oslo_vpn) = (&it.head, it.head.node(3), it.head_vpn.at(3));
         head.edit_user("alice", |it| it.groups = texts(&["lisbon"])).await.done();
-        head.user("ole").with_password(PASSWORD).with_totp().in_groups(&["oslo"]).await;
+        let ole = head.user("ole").with_password(PASSWORD).with_totp().in_groups(&["oslo"]).await;
         allow(head, &it.deputy, terms(&["lisbon"])).await;
         allow(head, &oslo, terms(&["oslo"])).await;
-        // All tokens have the same key.
-        let at_oslo =
-            async |user: &str, step: u64| quick_login(&oslo_vpn, user, &it.alice.both(step)).await;
+        let at_oslo = async |name: &str, step: u64| {
+            let user = if name == "ole" { &ole } else { &it.alice };
+            quick_login(&oslo_vpn, name, &user.both(step)).await
+        };
         oslo.cut_off();
         it.cut().await;
         until_alone(&oslo).await;

@@ -70,7 +70,8 @@ fn a_token_goes_out_and_comes_back_with_its_owner_and_all_that_was_learnt() {
         let text = write_pskc(&before, b"correct horse").expect("a file");
         at.perform(api::RemoveMethod { id: "1".to_owned() }).await.done();
         let rows = read_pskc(&text, Some(PskcSecret::Password(b"correct horse"))).expect("reads");
-        let rows: Vec<_> = rows.into_iter().map(|(_, row)| row.expect("a token")).collect();
+        let mut rows: Vec<_> = rows.into_iter().map(|(_, row)| row.expect("a token")).collect();
+        rows[0].device.revive = true;
         assert_eq!(import(&at, &rows).await, ["added"]);
         let [before, after] = [&before[0], &export().await[0]].map(|token| {
             let about = (token.serial.clone(), token.label.clone(), token.username.clone());

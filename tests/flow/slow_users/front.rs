@@ -63,6 +63,7 @@ impl Applications {
         };
         // No application allows security questions by default.
         at.set("questions.asked", "1").await;
+        at.groups(&[ASKED]).await;
         for name in ["vpn", "shop", "farm", "windows", "portal", "console", "oidc", "saml", "site"]
         {
             let questions = texts(&[&format!("{ASKED}: questions")]);

@@ -69,6 +69,8 @@ fn a_plan_and_a_second_apply_write_nothing_and_an_export_has_no_secret() {
         assert_eq!((planned.changes.len(), records()), (28, before));
         assert_eq!(summary(&apply(&at, EVERYTHING).await.done()), summary(&planned));
 
+        // The first sync of the new source has a record.
+        at.wait(std::time::Duration::from_secs(5)).await;
         let (before, exported) = (records(), export(&at).await);
         assert!(!json!([exported, planned]).to_string().contains("key-of"));
         for text in [EVERYTHING, &toml::to_string(&exported).expect("TOML")] {

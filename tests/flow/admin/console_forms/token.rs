@@ -2,7 +2,7 @@
 
 use data_encoding::{BASE32_NOPAD, BASE64};
 use watchword_api::{self as api, ExportedToken, TokenQuery};
-use watchword_core::factor::Algorithm;
+use watchword_core::factor::{Algorithm, Generator};
 use watchword_import::{PskcSecret, read_pskc, write_pskc};
 
 use super::{assert_mistake, assert_says, follow, owner, send, upload, value};
@@ -10,7 +10,7 @@ use crate::harness::{Accepted, Outcome as _, Rejected, Tab, flow, text};
 use crate::people::token_import::{Token, yaml};
 
 /// The key of RFC 4226, appendix D.
-const KEY: &[u8] = b"12345678901234567890";
+const KEY: &[u8] = b"the key of token A/1";
 
 /// The serial numbers on the page.
 fn serials(tab: &Tab) -> Vec<String> {
@@ -60,13 +60,14 @@ fn a_token_is_imported_handed_out_resynchronised_taken_back_and_deleted() {
         assert_mistake(&tab, "user", "Select a user");
         send(&mut tab, &[("user", "jo")]).await;
         assert_says(&tab, "Token A/1 assigned to jo");
-        assert_eq!(vpn.login("jo", "755224").await, Accepted);
+        let passcode = |counter| Generator::new(KEY, Algorithm::Sha1, 6).passcode(counter);
+        assert_eq!(vpn.login("jo", &passcode(0)).await, Accepted);
         follow(&mut tab, "Resync").await;
-        send(&mut tab, &[("first", "338314"), ("second", "000000")]).await;
+        send(&mut tab, &[("first", &passcode(4)), ("second", "000000")]).await;
         assert_mistake(&tab, "second", "");
-        send(&mut tab, &[("second", "254676")]).await;
+        send(&mut tab, &[("second", &passcode(5))]).await;
         assert_says(&tab, "Token A/1 resynchronised");
-        assert_eq!(vpn.login("jo", "287922").await, Accepted);
+        assert_eq!(vpn.login("jo", &passcode(6)).await, Accepted);
 
         let mut other = tab.clone();
         other.open("/tokens/download").await;

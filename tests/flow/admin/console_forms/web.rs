@@ -249,6 +249,7 @@ fn a_web_application_that_is_saved_as_it_is_stays_the_same() {
             attributes: texts(&["ou=fixed:ou=staff"]).filter(|_| at.is_upgraded()),
             ..OidcClientChange::default()
         };
+        at.groups(&["sales", "gone", "Board"]).await;
         at.add_web_client("wiki", ClientProtocol::Oidc(oidc), |policy| {
             policy.groups = texts(&["sales", "gone", "Board"]);
             policy.second_factor_seconds = Some(90);

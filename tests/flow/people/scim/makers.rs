@@ -31,7 +31,7 @@ fn entra_id_adds_changes_disables_and_deletes() {
 
         let sent = json!({
             "schemas": ["urn:ietf:params:scim:schemas:core:2.0:User", ENTERPRISE],
-            "externalId": "0a21f0f2", "userName": "Jo.Doe@example.org", "active": true,
+            "externalId": "0a21f0f2-8d2a-4f8e-bf98-7363c4aed4ef", "userName": "Jo.Doe@example.org", "active": true,
             "emails": [{ "primary": true, "type": "work", "value": "jo@example.org" }],
             "phoneNumbers": [{ "type": "mobile", "value": "+44 (0)7400 123456" }],
             "name": { "formatted": "Jo Doe", "familyName": "Doe", "givenName": "Jo" },
@@ -46,7 +46,7 @@ fn entra_id_adds_changes_disables_and_deletes() {
         assert_eq!(read["meta"]["location"], format!("https://mfa.example.org/scim/v2{path}"));
         for filter in [
             r#"userName eq "jo.doe@EXAMPLE.org""#,
-            r#"externalId eq "0a21f0f2""#,
+            r#"externalId eq "0a21f0f2-8d2a-4f8e-bf98-7363c4aed4ef""#,
             r#"emails[type eq "work"].value eq "Jo@example.org""#,
         ] {
             assert_eq!(other.ids(&format!("/Users?filter={filter}")).await, [&*id], "{filter}");

@@ -1,6 +1,7 @@
 //! The node is lost and restored from a backup. Later changes are undone, and all grants end.
 
 use anyhow::Result;
+use watchword_api as api;
 
 use super::{change_groups, change_policy};
 use crate::harness::minutes;
@@ -18,6 +19,11 @@ pub(super) async fn act(company: &mut Company) -> Result<()> {
     change_policy::act(company).await?;
 
     company.at.restore(backup).await;
+    // The provider has lost nobody since the backup, so the sync that the alert asks for is enough.
+    let sources = company.at.perform(api::ListSources {}).await?;
+    for name in sources.into_iter().map(|source| source.name).filter(|name| name == "entra") {
+        company.at.perform(api::RunSource { name, body: Default::default() }).await?;
+    }
     company.model = model;
     company.file = file;
     company.restored = Some(company.day);

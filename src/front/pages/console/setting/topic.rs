@@ -220,7 +220,7 @@ pub(super) const TOPICS: &[Topic] = &[
         ("Invitations", &[
             row("invitation.days", "Invitation lifetime", DAYS, ""),
             row("invitation.needs_password", "Password required with invitations", OneOf(&[("2", "If the user has a password"), ("1", "Always"), ("0", "Never")]), "Invitation codes work only in the portal, after the password. This includes codes that were already sent. Users who need the password and cannot use the portal cannot be invited."),
-            row("enrolment.networks", "Enrolment networks", Text, "IP addresses and ranges, separated by commas. From these, anyone who knows an unenrolled user's password can enrol a method without an invitation."),
+            row("enrolment.networks", "Enrolment networks", Text, "IP addresses and ranges, such as 10.20.0.0/16. From these, anyone who knows an unenrolled user's password can enrol a method without an invitation."),
             row("reminder.days", "Enrolment reminder interval", DAYS, "Reminders are sent until the user enrols, and more often near the end of a grace period. Set to 0 to disable reminders."),
         ]),
         ("Security notifications", &[row("notify.changes_by_others", "Notify users of changes made by others", Switch, "Notifies users when someone else changes their sign-in methods. Consider turning this off during a migration.")]),
