@@ -67,14 +67,14 @@ impl Sources {
         Self { records: Vec::new(), confirmed: Vec::new(), group }
     }
 
-    /// The provisioned accounts whose username a directory entry without an account wants, too.
+    /// The provisioned accounts whose username a directory entry wants, too. A bare name fits any domain.
     fn contested_accounts(&self) -> Vec<UserId> {
-        let bare = |record: &Record| record.name.split('@').next().map(str::to_owned);
-        let waiting =
-            self.records.iter().filter(|it| it.kind == Kind::Directory && it.is_present());
-        let wanted: Vec<_> = waiting.filter(|it| it.account.is_none()).map(bare).collect();
+        let is_wanted = |name: &str| {
+            let mut entries = self.records.iter().filter(|it| it.kind == Kind::Directory);
+            entries.any(|it| it.name == name || it.name.starts_with(&format!("{name}@")))
+        };
         let provisioned = self.records.iter().filter(|it| it.kind != Kind::Directory);
-        provisioned.filter(|it| wanted.contains(&bare(it))).filter_map(|it| it.account).collect()
+        provisioned.filter(|it| is_wanted(&it.name)).filter_map(|it| it.account).collect()
     }
 
     fn positions(&self, fits: impl Fn(&Record) -> bool) -> Vec<usize> {
