@@ -27,7 +27,8 @@ fn a_leaver_is_disabled_and_has_everything_again_on_returning() {
     assert!(!exempts(None, &leaver, Timestamp(replica.now), Exemption::Disabled));
 
     assert_eq!(replica.run(vec![person(1, "alice")]), [SyncEffect::Returned]);
-    assert_eq!(User { link: None, ..replica.linked(1).1 }, User { link: None, ..before });
+    let expected = User { link: None, was_leaver: true, ..before };
+    assert_eq!(User { link: None, ..replica.linked(1).1 }, expected);
 }
 
 #[test]

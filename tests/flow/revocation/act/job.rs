@@ -45,7 +45,8 @@ pub(super) async fn update(world: &mut World) -> Result<Intent> {
     for (id, user) in state.users_after(None).filter(|_| job.counts.changed > 0) {
         let names = user.names.iter().map(ToString::to_string);
         let has_changed = world.at.look(|now| now.user(id) != state.user(id));
-        let by_mail = user.profile.mail.split_once('@').filter(|_| user.names.is_empty());
+        let has_domain = user.names.iter().any(|name| *name.bare() == user.name);
+        let by_mail = user.profile.mail.split_once('@').filter(|_| !has_domain);
         let by_mail = by_mail.map(|(_, domain)| format!("{}@{domain}", user.name));
         if has_changed && names.chain([user.name.to_string()]).chain(by_mail).any(is_named) {
             intent = account::left(id, ADMITTING_GROUP).and(account::left(id, RESTRICTING_GROUP));
