@@ -278,20 +278,20 @@ site allow-alone Lisbon --hours 8 => site \"Lisbon\" not found
 site forbid-alone Lisbon => site \"Lisbon\" not found
 site enable-offline Lisbon --hours 8 => site \"Lisbon\" not found
 site disable-offline Lisbon => site \"Lisbon\" not found
-site resume => no leases to reclaim
+site resume => To confirm, add --yes
 site reclaim => no leases to reclaim
 site report
-campaign add wave --group staff --goal enrol --deadline 2099-03-01
-campaign edit wave --deadline 2099-03-15
-campaign show wave
+campaign add wave --group staff --goal enrol --deadline 2099-03-01 => within two years
+campaign edit wave --deadline 2099-03-15 => not found
+campaign show wave => not found
 campaign list
 campaign letters none => not found
 campaign remind none => not found
-campaign remove wave
+campaign remove wave => not found
 gateway list
 gateway disconnects
-gateway approve none => not found
-gateway dismiss none => not found
+gateway approve none => no disconnects await approval
+gateway dismiss none => no disconnects await approval
 gateway forget none 192.0.2.10 => not found
 drill list
 drill show => no drill
