@@ -1,6 +1,6 @@
 //! Who answers for each API key.
 //!
-//! Whoever has made a key may have kept a copy. So when that administrator could no longer make it, the key is
+//! A key's creator may have kept a copy. So when that administrator could no longer create it, the key is
 //! *held*: it only signs users in and provisions them, until another administrator takes it over. A key from a
 //! node's socket has no owner.
 

@@ -87,7 +87,7 @@ pub struct LdapDefaultChange {
 }
 
 impl LdapClient {
-    /// The state cannot tell a default from the same value that was typed. But whoever has allowed repeated
+    /// The state cannot tell a default from the same value that was typed. But an administrator who allowed repeated
     /// passcodes has chosen to use the window.
     fn has_default_window(&self) -> bool {
         self.burst_ms == Self::USUAL_BURST_MS && !self.shares_passcodes

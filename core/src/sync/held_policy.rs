@@ -1,7 +1,7 @@
 //! The stricter policy of a group that a user has left at the source.
 //!
 //! Providers re-create a group by emptying and deleting it. The former members lose what the group gave them
-//! at once, but its group policies and campaigns go on restricting them until somebody approves.
+//! at once, but its group policies and campaigns still restrict them until somebody approves.
 
 use std::ops::Bound::Included;
 use std::sync::Arc;

@@ -32,7 +32,7 @@ pub(crate) struct ReportPlan {
     pub(crate) update: Option<UserUpdate>,
     /// Whether the user then leaves, if the brake allows it.
     pub(crate) leaves: bool,
-    /// The pair that an administrator is to be asked about.
+    /// The pair that an administrator must confirm or reject.
     pub(crate) candidate: Option<(UserId, LinkCandidate)>,
 }
 

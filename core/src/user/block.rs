@@ -25,7 +25,7 @@ impl State {
     }
 
     /// `request`, extended to the end of the user's present block if that lasts longer. The earlier reason
-    /// then stays too, because whoever unblocks the user must know it.
+    /// then stays too, because the administrator who unblocks the user must know it.
     pub fn without_shortening(&self, mut request: BlockUser, now: Timestamp) -> BlockUser {
         let present = self.user(request.user).and_then(|user| user.block_at(now));
         let (Some(present), Some(for_ms)) = (present, request.for_ms) else { return request };

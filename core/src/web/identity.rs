@@ -70,7 +70,7 @@ impl<'a> Identity<'a> {
         Some(Self { id, user: self.state.user(id)?, ..*self })
     }
 
-    /// The values that the user has for `attribute`, whoever else has them.
+    /// The values that the user has for `attribute`, even if other users have them, too.
     pub fn stored_values(&self, attribute: &UserAttribute) -> Vec<Cow<'a, str>> {
         let attributes = &self.user.profile.attributes;
         match attribute {

@@ -623,7 +623,8 @@ impl RadiusHandler {
         }
         let is_no_proxy = packet.first(AttributeType::PROXY_STATE).is_none();
         let shown = RadiusCapabilities { signs: is_signed, is_no_proxy };
-        let (address, gateway) = (source.ip().to_canonical(), gateway_mark(packet));
+        let address = source.ip().to_canonical();
+        let gateway = gateway_mark(packet);
         let is_news = self.logins.look(|state| {
             let known = state.capabilities(client.id, address);
             known.or(shown) != known || state.is_new_device(client.id, address, gateway)

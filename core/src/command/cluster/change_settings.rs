@@ -76,7 +76,8 @@ impl Apply for ChangeSettings {
                 state.require(|rules| rules.has_campaigns)?;
             }
         }
-        let (idle_minutes, timed_out) = (state.idle_minutes(), state.timed_out_sessions(at.now));
+        let idle_minutes = state.idle_minutes();
+        let timed_out = state.timed_out_sessions(at.now);
         let retention = state.configured_retention();
         state.settings.change(at.index, at.now, by.clone(), changes);
         state.follow_retention(retention);

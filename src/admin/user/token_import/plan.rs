@@ -180,7 +180,8 @@ impl<'a> Planner<'a> {
                     EntryOutcome::LeftOut
                 }
                 command => {
-                    let (command, owner) = (command?, self.owner(entry)?);
+                    let command = command?;
+                    let owner = self.owner(entry)?;
                     self.change(command)?;
                     self.plan.owners.extend(owner);
                     EntryOutcome::Added
