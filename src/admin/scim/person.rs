@@ -21,6 +21,8 @@ pub(super) struct UserAttributes {
     pub(super) user_name: String,
     #[serde(default)]
     pub(super) external_id: String,
+    /// `null`: the client has removed it from a leaver.
+    #[serde(default = "active_by_default")]
     active: Option<bool>,
     display_name: Option<String>,
     #[serde(default)]
@@ -138,7 +140,7 @@ impl UserAttributes {
     }
 
     pub(super) fn is_active(&self) -> bool {
-        self.active != Some(false)
+        self.active == Some(true)
     }
 
     /// Whether both have an `externalId`, and it is not the same.
@@ -177,6 +179,10 @@ impl UserAttributes {
         };
         rule.phones.iter().filter_map(of_type).collect()
     }
+}
+
+fn active_by_default() -> Option<bool> {
+    Some(true)
 }
 
 fn unreadable(error: serde_json::Error) -> AdminError {

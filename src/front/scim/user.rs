@@ -64,14 +64,15 @@ pub(crate) async fn replace(caller: &ScimCaller, id: &str, body: &Value) -> Scim
 
 pub(crate) async fn modify(caller: &ScimCaller, id: &str, body: &Value) -> ScimResult<Object> {
     let patch::Operations { changes, errors } = patch::parse_each(body, &USER)?;
-    let last = changes.iter().rfind(|change| change.target.path.starts_with("active"));
+    let mut values = changes.iter().filter(|change| change.value.is_some());
+    let last = values.rfind(|change| change.target.path.starts_with("active"));
     let deactivates = last.is_some_and(|change| change.value == Some(Value::Bool(false)));
     let apply = |old: Object| {
-        let was_inactive = old.get("active") == Some(&Value::Bool(false));
+        let was_inactive = old.get("active").is_some_and(|active| *active != Value::Bool(true));
         let mut user = patch::apply(&USER, old, &changes)?;
-        // Only `true` brings a leaver back. Removing the attribute does not.
-        if was_inactive {
-            user.entry("active").or_insert(Value::Bool(false));
+        // Only `true` brings a leaver back. A removed attribute is stored as `null`, which does not.
+        if was_inactive || deactivates {
+            user.entry("active").or_insert(Value::Null);
         }
         Ok(user)
     };
@@ -183,6 +184,7 @@ fn attributes(user: &ScimUserView) -> ScimResult<Object> {
 
 fn resource(caller: &ScimCaller, user: &ScimUserView) -> ScimResult<Object> {
     let mut resource = attributes(user)?;
+    resource.retain(|_, value| !value.is_null());
     let groups = user.groups.iter().map(|group| {
         let url = caller.url(&format!("{}/{}", GROUP.endpoint, group.id));
         json!({ "value": group.id, "display": group.name, "$ref": url })
