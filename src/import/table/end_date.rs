@@ -47,6 +47,10 @@ const TICKS_A_DAY: u64 = 864_000_000_000;
 const DAYS_TO_1970: u64 = 134_774;
 /// UTC+13:45. Zones a whole day apart have the same midnights, and more people live at UTC+13 than at UTC-11.
 const ZONE_AHEAD_TICKS_MAX: u64 = TICKS_A_DAY / 96 * 55;
+/// 10:00 and 11:00 in UTC.
+const AMBIGUOUS_TICKS: [u64; 2] = [TICKS_A_DAY / 24 * 10, TICKS_A_DAY / 24 * 11];
+pub(super) const AMBIGUITY: &str = "accountExpires was read as midnight at UTC-10 or UTC+13; at UTC+14 or \
+    UTC-11, that is wrong by a day, so export AccountExpirationDate instead";
 
 /// The last day as the API writes it. Of several columns, the earliest date counts.
 pub(super) fn read_end_date(row: &Row<'_>) -> Result<Option<String>, RowError> {
@@ -63,6 +67,13 @@ pub(super) fn read_end_date(row: &Row<'_>) -> Result<Option<String>, RowError> {
     }
     let earliest = ends.iter().flatten().min().map(ToString::to_string);
     Ok(earliest.or_else(|| (!ends.is_empty()).then(|| NO_END_DATE.to_owned())))
+}
+
+/// Whether the row has an `accountExpires` that is midnight in two time zones, a day apart.
+pub(super) fn is_ambiguous(row: &Row<'_>) -> bool {
+    let ends = row.heading.end_dates.iter().filter(|(kind, ..)| *kind == EndDate::FirstMomentAfter);
+    let mut numbers = ends.filter_map(|(_, place, _)| row.number_at(*place)?.parse::<u64>().ok());
+    numbers.any(|ticks| AMBIGUOUS_TICKS.contains(&(ticks % TICKS_A_DAY)))
 }
 
 /// `None`: the account never ends.
@@ -90,10 +101,24 @@ fn last_day(kind: EndDate, text: &str) -> Result<Option<Date>, DateError> {
 #[cfg(test)]
 mod tests {
     use super::super::user::tests::rows;
+    use crate::{Reading, read_rows};
 
     fn end_date(columns: &str, cells: &str) -> Result<Option<String>, String> {
         let (_, row) = rows(&format!("username,{columns}\njo,{cells}\n")).remove(0);
         row.map(|row| row.user.valid_until)
+    }
+
+    #[test]
+    fn midnight_of_two_time_zones_is_reported() {
+        // Auckland's summer and Pago Pago, Honolulu and Kiritimati, Berlin.
+        for (ticks, count) in
+            [("134459532000000000", 1), ("134458632000000000", 1), ("134459100000000000", 0)]
+        {
+            let file = format!("username,accountExpires\njo,{ticks}\n");
+            let mut rows = read_rows(file.as_bytes(), &Reading::default()).expect("a heading");
+            assert_eq!(rows.by_ref().count(), 1);
+            assert_eq!(rows.doubts().len(), count, "{ticks}");
+        }
     }
 
     #[test]

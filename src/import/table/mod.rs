@@ -82,6 +82,7 @@ pub struct Rows<R, T> {
     /// Where a quote opens that has swallowed rows, and the line behind them.
     quoted: Option<(u64, u64)>,
     passwords: Passwords,
+    has_ambiguous_end: bool,
     /// The places of the columns that have said whether a user is disabled, in some row so far.
     stating: BTreeSet<usize>,
     /// Whether the latest row has said so.
@@ -107,6 +108,7 @@ impl<R: Read, T> Rows<R, T> {
             has_surplus: None,
             quoted: None,
             passwords: Passwords::default(),
+            has_ambiguous_end: false,
             stating: BTreeSet::new(),
             has_state: false,
         })
@@ -150,7 +152,13 @@ impl<R: Read, T> Rows<R, T> {
              disabled"
             )
         });
-        flaw.map(str::to_owned).into_iter().chain(self.passwords.doubt()).chain(unused).collect()
+        let mut doubts = Vec::from_iter(flaw.map(str::to_owned));
+        doubts.extend(self.passwords.doubt());
+        if self.has_ambiguous_end {
+            doubts.push(end_date::AMBIGUITY.to_owned());
+        }
+        doubts.extend(unused);
+        doubts
     }
 
     /// The columns such as `State`, which hold either the user's state or a part of a country.
@@ -274,6 +282,7 @@ impl<R: Read, T> Rows<R, T> {
         let row = Row { heading, fields: &fields, padded };
         let flaw = flaw.or_else(|| row.check().err());
         self.passwords.note(row.secret("password").filter(|_| flaw.is_none()));
+        self.has_ambiguous_end |= end_date::is_ambiguous(&row);
         let stating = access::stating(&row);
         self.has_state = !stating.is_empty();
         self.stating.extend(stating);
