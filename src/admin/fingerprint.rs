@@ -37,6 +37,14 @@ pub struct Fingerprinter {
     replica: Replica,
     catching_up: Arc<tokio::sync::Mutex<()>>,
     unmarked: Arc<Mutex<UnmarkedTokens>>,
+    key: Arc<Mutex<Option<DerivedKey>>>,
+}
+
+/// Deriving the key costs more than a fingerprint, and an import needs several for each row.
+struct DerivedKey {
+    /// That of the data key.
+    generation: u64,
+    key: Arc<FingerprintKey>,
 }
 
 /// This node's index of the tokens that have no fingerprint yet.
@@ -49,7 +57,7 @@ struct UnmarkedTokens {
 
 impl Fingerprinter {
     pub(crate) fn new(replica: Replica) -> Self {
-        Self { replica, catching_up: Arc::default(), unmarked: Arc::default() }
+        Self { replica, catching_up: Arc::default(), unmarked: Arc::default(), key: Arc::default() }
     }
 
     /// Until `stop`, gives old secrets their fingerprints whenever this node leads.
@@ -88,8 +96,16 @@ impl Fingerprinter {
     }
 
     /// The cluster's key. `None`: its feature level has no fingerprints.
-    pub(crate) fn key(&self) -> Result<Option<FingerprintKey>, KeyError> {
-        self.replica.cluster.look(|state| self.replica.keys.fingerprint_key(state))
+    fn key(&self) -> Result<Option<Arc<FingerprintKey>>, KeyError> {
+        let mut kept = self.key.lock().unwrap_or_else(PoisonError::into_inner);
+        self.replica.cluster.look(|state| {
+            let generation = state.data_keys().generation;
+            if kept.as_ref().is_none_or(|kept| kept.generation != generation) {
+                let key = self.replica.keys.fingerprint_key(state)?;
+                *kept = key.map(|key| DerivedKey { generation, key: Arc::new(key) });
+            }
+            Ok(kept.as_ref().map(|kept| kept.key.clone()))
+        })
     }
 
     /// The fingerprint of a token's key.
@@ -204,25 +220,33 @@ fn without_fingerprints(
     let mut found = Vec::new();
     let Some(fingerprints) = keys.fingerprint_key(state)? else { return Ok(found) };
     for (secret, seal) in state.secrets().filter(|(_, seal)| seal.fingerprint().is_none()) {
-        if let Some(fingerprint) = of_stored(keys, &fingerprints, state, secret, seal) {
-            found.push(FingerprintedSecret { secret, seal: seal.clone(), fingerprint });
+        match of_stored(keys, &fingerprints, state, secret, seal) {
+            Ok(Some(fingerprint)) => {
+                found.push(FingerprintedSecret { secret, seal: seal.clone(), fingerprint });
+            }
+            Ok(None) => {}
+            Err(error) => {
+                tracing::warn!(?secret, error = chain(&error), "cannot fingerprint a secret");
+            }
         }
     }
     Ok(found)
 }
 
+/// `None`: this kind of secret has no fingerprint.
 fn of_stored(
     keys: &Keyring,
     fingerprints: &FingerprintKey,
     state: &State,
     secret: Secret,
     seal: &Sealed,
-) -> Option<SecretFingerprint> {
+) -> Result<Option<SecretFingerprint>, KeyError> {
     if let Secret::ClientSecret(id) | Secret::PreviousClientSecret(id) = secret {
-        return of_shared_secret(fingerprints, &keys.open(Owner::ClientSecret(id), seal).ok()?)
-            .ok();
+        let plain = keys.open(Owner::ClientSecret(id), seal)?;
+        return of_shared_secret(fingerprints, &plain).map(Some);
     }
-    let Secret::DeviceKey(id) = secret else { return None };
-    let algorithm = state.stored_device(id)?.oath()?.algorithm();
-    of_token(fingerprints, &keys.open(Owner::DeviceKey(id), seal).ok()?, algorithm).ok()
+    let Secret::DeviceKey(id) = secret else { return Ok(None) };
+    let Some(oath) = state.stored_device(id).and_then(|it| it.oath()) else { return Ok(None) };
+    let plain = keys.open(Owner::DeviceKey(id), seal)?;
+    of_token(fingerprints, &plain, oath.algorithm()).map(Some)
 }

@@ -70,8 +70,9 @@ impl State {
 
     /// Whether the deleted user's token `id` keeps others from having its key.
     pub fn reserves_token_key(&self, id: DeviceId) -> bool {
-        let key = self.deleted.devices.get(&id).and_then(|device| device.kind.fingerprint());
-        key.and_then(|key| self.former_token(key)).is_some_and(|former| former.is_reserved)
+        self.deleted_token_key(id)
+            .and_then(|key| self.former_token(key))
+            .is_some_and(|former| former.is_reserved)
     }
 
     /// Whether a deleted user's token can return with the user.
@@ -91,7 +92,7 @@ impl State {
     }
 
     pub(crate) fn set_token_key_reserved(&mut self, id: DeviceId, is_reserved: bool) {
-        let key = self.deleted.devices.get(&id).and_then(|device| device.kind.fingerprint());
+        let key = self.deleted_token_key(id);
         if let Some(former) = key.and_then(|key| self.fingerprints.former_tokens.get_mut(&key)) {
             former.is_reserved = is_reserved;
         }
@@ -173,6 +174,10 @@ impl State {
     pub(crate) fn index_token_keys(&mut self) {
         let keys = self.devices().filter_map(|(id, it)| Some(((it.kind.fingerprint()?, id), ())));
         self.fingerprints.tokens = keys.collect();
+    }
+
+    fn deleted_token_key(&self, id: DeviceId) -> Option<SecretFingerprint> {
+        self.deleted.devices.get(&id)?.kind.fingerprint()
     }
 
     fn former_token(&self, key: SecretFingerprint) -> Option<FormerToken> {
