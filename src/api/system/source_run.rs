@@ -113,6 +113,8 @@ pub struct LinkCandidateView {
     pub source_username: String,
     /// The person's full name there; empty if there is none.
     pub source_full_name: String,
+    /// Whether both have a full name, and these suggest two people.
+    pub full_names_differ: bool,
     /// The distinguished name of the person's entry. Empty for SCIM.
     pub entry: String,
 }

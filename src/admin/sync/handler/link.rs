@@ -1,6 +1,6 @@
 //! Lists the users whom a source may mean, and takes an administrator's decision about them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use watchword_api::{self as api, LinkCandidateView, SourceView};
 use watchword_base::compiled_here;
@@ -9,6 +9,7 @@ use watchword_core::id::{ObjectId, SourceId, UserId};
 use watchword_core::limits::BATCH_PEOPLE_MAX;
 use watchword_core::state::State;
 use watchword_core::sync::{LinkCandidate, LinkDecision, Linking};
+use watchword_core::user::name::comparable;
 
 use super::find_source;
 use super::view::source_view;
@@ -101,6 +102,19 @@ fn view(state: &State, id: UserId, candidate: &LinkCandidate) -> Option<LinkCand
         deprovisioned: user.link.is_some() || user.was_leaver,
         source_username: candidate.name.to_string(),
         source_full_name: candidate.full_name.to_string(),
+        full_names_differ: names_differ(&user.profile.full_name, &candidate.full_name),
         entry: candidate.dn.to_string(),
     })
+}
+
+/// "Doe, Jo" and "Jo A. Doe" may be one person: all words of one are in the other.
+fn names_differ(one: &str, other: &str) -> bool {
+    let one = words(one);
+    let other = words(other);
+    !one.is_subset(&other) && !other.is_subset(&one)
+}
+
+fn words(name: &str) -> BTreeSet<String> {
+    let words = name.split(|letter: char| !letter.is_alphanumeric());
+    words.filter(|word| !word.is_empty()).map(comparable).collect()
 }

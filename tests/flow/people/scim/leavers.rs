@@ -76,6 +76,14 @@ fn clearing_active_brings_no_leaver_back() {
             client.expect(200, &format!("PATCH /Users/{id}"), patch(json!([operation]))).await;
             assert_eq!(standing(&at).await, (UserState::Disabled, 1), "{operation}");
         }
+        client.set_active(&id, true).await;
+        let both = json!([
+            { "op": "replace", "path": "active", "value": false },
+            { "op": "remove", "path": "active" },
+        ]);
+        let user = client.expect(200, &format!("PATCH /Users/{id}"), patch(both)).await;
+        assert_eq!(user.get("active"), None);
+        assert_eq!(standing(&at).await, (UserState::Disabled, 1));
     });
 }
 
@@ -280,6 +288,26 @@ fn imported_users_are_linked_by_one_confirmation_in_the_console() {
             let linked = at.view(name).await;
             assert_eq!((linked.devices.len(), linked.groups), (1, texts(&["vpn"]).expect("names")));
         }
+    });
+}
+
+#[test]
+fn pair_with_different_full_names_is_not_selected() {
+    flow(async |at| {
+        let mut tab = at.console("olga", "owner", &[]).await;
+        let client = ScimClient::connect(&at, "idp").await;
+        let same = json!({ "userName": "jo@example.org", "displayName": "DOE, Jo A." });
+        let other = json!({ "userName": "joe@example.org", "displayName": "Jo Other" });
+        for (name, user) in [("jo", &same), ("joe", &other)] {
+            at.user(name).await;
+            at.edit_user(name, |it| it.full_name = Some("Jo Doe".to_owned())).await.done();
+            client.expect(409, "POST /Users", user.clone()).await;
+        }
+        tab.open("/directories/source/idp/link").await;
+        assert_says(&tab, "full names differ");
+        press(&mut tab, "Confirm decision", &[]).await;
+        client.add("/Users", same).await;
+        client.expect(409, "POST /Users", other).await;
     });
 }
 

@@ -111,7 +111,8 @@ fn state(user: &UserView) -> Option<(String, &'static str)> {
     Some(match user.state {
         UserState::Disabled if let Some((source, since)) = left => (
             format!("Deprovisioned at {since}: removed from or disabled in {source}."),
-            "If the user is restored in the sync source, all their methods are reactivated.",
+            "If the user is restored in the sync source, all their methods are reactivated. Without a \
+             permanent ID, you first confirm the link on the source's page.",
         ),
         UserState::Disabled => (
             "Account disabled.".to_owned(),

@@ -57,9 +57,9 @@ fn card(cx: &ConsoleRequest, all: &[LinkCandidateView], back: &str) -> Card {
         return Card::of(Text::new("No users are waiting to be linked."));
     }
     let shown = all.get(..PAIRS_MAX).unwrap_or(all);
-    // A role must not pass to somebody by an oversight.
-    let selected: Vec<_> =
-        shown.iter().filter(|it| it.roles.is_empty()).map(|it| &*it.id).collect();
+    // An oversight must pass on no role, and no account to a stranger.
+    let plain = shown.iter().filter(|it| it.roles.is_empty() && !it.full_names_differ);
+    let selected: Vec<_> = plain.map(|it| &*it.id).collect();
     let options = shown.iter().map(|pair| (pair.id.clone(), label(pair), note(pair)));
     let decisions =
         [("link", "Same person: link the users"), ("reject", "Different people: do not link")];
@@ -88,6 +88,9 @@ fn named(username: &str, full_name: &str) -> String {
 
 fn note(pair: &LinkCandidateView) -> String {
     let mut notes: Vec<_> = pair.roles.iter().map(|role| format!("has the {role} role")).collect();
+    if pair.full_names_differ {
+        notes.push("full names differ".to_owned());
+    }
     if pair.deprovisioned {
         notes.push("deprovisioned".to_owned());
     }

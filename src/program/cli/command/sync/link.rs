@@ -19,6 +19,9 @@ pub(crate) struct LinkArgs {
     /// Decide only about this existing user; can be repeated
     #[arg(long = "user", value_name = "USER")]
     users: Vec<String>,
+    /// Also link the pairs whose full names differ
+    #[arg(long, conflicts_with_all = ["users", "reject"])]
+    all: bool,
     /// Record that they are different people. The namesake of a deprovisioned user gets a new account
     #[arg(long)]
     reject: bool,
@@ -29,10 +32,10 @@ pub(crate) struct LinkArgs {
     yes: YesArgs,
 }
 
-pub(super) fn link(LinkArgs { target, users, reject, dry_run, yes }: LinkArgs) -> Done {
+pub(super) fn link(LinkArgs { target, users, all, reject, dry_run, yes }: LinkArgs) -> Done {
     let SourceArgs { source: name, node, format } = target;
     let node = Connection::open(&node)?;
-    let pairs = chosen(node.call(ListLinkCandidates { name: name.clone() })?, &users)?;
+    let mut pairs = chosen(node.call(ListLinkCandidates { name: name.clone() })?, &users)?;
     if dry_run {
         return format.print(&pairs, |pairs| listed(pairs));
     }
@@ -40,6 +43,17 @@ pub(super) fn link(LinkArgs { target, users, reject, dry_run, yes }: LinkArgs) -
         return Err(Failure::new(format!(
             "no users are waiting to be linked in sync source {name}"
         )));
+    }
+    if users.is_empty() && !all && !reject {
+        for pair in pairs.extract_if(.., |pair| pair.full_names_differ) {
+            let LinkCandidateView { username, full_name, source_full_name, .. } = pair;
+            print_note(&format!(
+                "skipped {username}: {full_name:?} may not be {source_full_name:?}"
+            ));
+        }
+        if pairs.is_empty() {
+            return Err(Failure::new("the full names differ; to link anyway, add --user or --all"));
+        }
     }
     if format.format == Format::Table {
         format.print(&pairs, |pairs| listed(pairs))?;
@@ -62,7 +76,7 @@ pub(super) fn link(LinkArgs { target, users, reject, dry_run, yes }: LinkArgs) -
             "sync failed, so the decision applies at the next one: {failure}"
         )));
     }
-    if source.directory.is_none() && format.format == Format::Table {
+    if source.directory.is_none() && !reject && format.format == Format::Table {
         print_note(
             "users whose creation was refused are linked when the provider sends them again",
         );
@@ -90,6 +104,9 @@ fn listed(pairs: &[LinkCandidateView]) -> Listing {
         table(&["EXISTING USER", "FULL NAME", "NOTE", "USER IN SOURCE", "FULL NAME IN SOURCE"]);
     for pair in pairs {
         let mut notes = pair.roles.clone();
+        if pair.full_names_differ {
+            notes.push("full names differ".to_owned());
+        }
         if pair.deprovisioned {
             notes.push("deprovisioned".to_owned());
         }
