@@ -87,6 +87,7 @@ pub enum Mutant {
     ExpireBlocks,
     ReapplyFile,
     ReviveSecrets,
+    ImportAgain,
     DropLocalGroups,
     LinkByName,
     // The LDAP front.

@@ -76,6 +76,7 @@ use crate::user::name_index::{FullName, Names};
 use crate::user::naming::application::ApplicationNames;
 use crate::user::notice::Notices;
 use crate::user::recovery::{AccessPass, HelpCall};
+use crate::user::restriction::Restrictions;
 use crate::user::{User, UserEntry};
 use crate::web::{EntraLinks, SigningKey};
 
@@ -97,6 +98,7 @@ pub struct State {
     /// What no import brings in unasked; see [`State::barred_import`].
     pub(crate) barred_imports: OrdMap<Fingerprint, UsedUp>,
     pub(crate) fingerprints: Fingerprints,
+    pub(crate) restrictions: Restrictions,
     pub(crate) clients: OrdMap<ClientId, Arc<Client>>,
     pub(crate) client_index: ClientIndex,
     /// Log index of the last change of any client. Readers update their tables of clients when it
@@ -195,6 +197,7 @@ impl Default for State {
             serials: OrdMap::default(),
             barred_imports: OrdMap::default(),
             fingerprints: Fingerprints::default(),
+            restrictions: Restrictions::default(),
             clients: OrdMap::default(),
             client_index: ClientIndex::default(),
             clients_revision: 0,
@@ -367,6 +370,9 @@ impl State {
         if earlier.is_none() {
             // A repeated request can give a new user the id of a deleted one.
             self.purge_deleted_user(id);
+        }
+        if let Some(earlier) = earlier {
+            self.remember_lost_names(id, earlier);
         }
         self.settle_application_name(id, earlier);
         self.follow_memberships(id, earlier);

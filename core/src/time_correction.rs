@@ -136,6 +136,7 @@ impl State {
             policies: _,
             next_expiry: _,
             user_exemptions: _,
+            restrictions: _,
 
             respelled: _,
             serials: _,

@@ -16,7 +16,7 @@ sim-alone-2 take_leased_token keep_challenges_alone
 sim-alone-3 hand_in_twice
 sim-bootstrap found_beside_silent
 years ignore_inactivity outlive_exemption follow_late_passcodes keep_typing_errors charge_repeats
-histories hold_leavers expire_blocks reapply_file revive_secrets drop_local_groups link_by_name
+histories hold_leavers expire_blocks reapply_file revive_secrets import_again drop_local_groups link_by_name
 alerts mute_returning_alerts
 jepsen-1 forget_decisions accept_used repeat_for_others admit_at_node keep_bypass read_locally
 jepsen-2 answer_before_sync accept_rolled_back

@@ -137,6 +137,7 @@ pub(super) fn recorded_user(number: u64) -> Command {
         actor: Actor::Local { node: 1, name: "root".into() },
         from: "".into(),
         command: Box::new(AddUser { profile, ..user }.into()),
+        origin: Default::default(),
     }
     .into()
 }

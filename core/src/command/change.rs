@@ -33,6 +33,20 @@ pub struct Change {
     pub from: SmolStr,
     /// What to do.
     pub command: Box<Command>,
+    /// Whether it comes from a file.
+    pub origin: ChangeOrigin,
+}
+
+/// Whether a change comes from a file of users. If so, it is no restriction that later files must keep.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ChangeOrigin {
+    /// Somebody has asked for this very change.
+    #[default]
+    Manual,
+    /// An import or its undo, which must keep the restrictions of its users.
+    Import,
+    /// One that may undo them.
+    OverwritingImport,
 }
 
 impl Apply<Applied> for Change {
@@ -44,7 +58,10 @@ impl Apply<Applied> for Change {
         }
         let applied = match &*self.command {
             Command::Revert(revert) => self.revert(state, at, revert)?,
-            command => self.make(state, at, command, None)?,
+            command if self.origin == ChangeOrigin::Manual => {
+                self.make(state, at, command, None)?
+            }
+            command => self.import(state, at, command)?,
         };
         if applied == Applied::Done {
             state.requests.note(self.request, at.index);
@@ -58,6 +75,16 @@ impl Apply<Applied> for Change {
 }
 
 impl Change {
+    fn import(&self, state: &mut State, at: Moment, command: &Command) -> Result<Applied, Refusal> {
+        if self.origin == ChangeOrigin::Import {
+            state.check_imported(command)?;
+        }
+        let restrictions = state.restrictions.clone();
+        let applied = self.make(state, at, command, None);
+        state.restrictions = restrictions;
+        applied
+    }
+
     /// Makes the ordinary changes that `revert` stands for, all or none.
     fn revert(&self, state: &mut State, at: Moment, revert: &Revert) -> Result<Applied, Refusal> {
         state.check_level(&self.command)?;

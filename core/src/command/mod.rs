@@ -288,6 +288,7 @@ mod web {
 
 pub(crate) use alone::hand_in::apply_effect;
 pub use applied::{Applied, Decision, OpenedChallenge};
+pub use change::ChangeOrigin;
 pub use client::put_client::{ClientFields, PutClient, RadiusFields};
 pub use device::new_device::NewDevice;
 pub(crate) use device::ownership::revoke as revoke_device;

@@ -31,6 +31,9 @@ pub enum Refusal {
     /// An import must not bring back what somebody has taken away.
     #[error("it was deleted in Watchword, or is disabled in a previously imported file")]
     ImportBarred,
+    /// The file may be older than that decision.
+    #[error("an import does not {0}; if you intend that, do it by hand")]
+    ImportRestricted(Arc<str>),
     /// Two tokens with one key would accept each passcode twice.
     #[error(
         "another token already has this secret key, which would allow passcode reuse; use a new \

@@ -263,6 +263,8 @@ rules! {
         fingerprints_secrets,
         /// The state knows what configuration files have applied, and a transaction fails after any other change.
         remembers_applied_files,
+        /// The state remembers what was taken from a user, and no import gives it back.
+        remembers_restrictions,
 
         // Enrolment.
         /// By default, a first method needs the password and an invitation. Users can request one.

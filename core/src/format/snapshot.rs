@@ -127,6 +127,7 @@ parts! { |state, side|
     6.. => state.fingerprints.api_keys, state.fingerprints.replaced;
     6.. => state.transactions.records, state.transactions.revision;
     6.. => state.accesses.owners;
+    6.. => state.restrictions.users, state.restrictions.former_names;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
@@ -138,6 +139,7 @@ const _: fn(State) = |state| {
         devices: _,
         barred_imports: _,
         fingerprints: _,
+        restrictions: _,
         clients: _,
         clients_revision: _,
         policies: _,

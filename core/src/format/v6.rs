@@ -9,9 +9,9 @@ use crate::access::key_owner::KeyOwner;
 use crate::campaign::outreach::NewCode;
 use crate::client::{LdapClient, SamlClient};
 use crate::command::{
-    AppliedRecord, Command, DecideLinks, DiscardToken, EndOtherSessions, FingerprintedSecret,
-    NoteFingerprints, NoteKeyOwners, Refusal, RequestInvitation, TakeOverKey, Transaction, UseKey,
-    UserChange,
+    AppliedRecord, Change, ChangeOrigin, Command, DecideLinks, DiscardToken, EndOtherSessions,
+    FingerprintedSecret, NoteFingerprints, NoteKeyOwners, Refusal, RequestInvitation, TakeOverKey,
+    Transaction, UseKey, UserChange,
 };
 use crate::data_key::Secret;
 use crate::fingerprint::{FormerToken, SecretFingerprint};
@@ -30,6 +30,7 @@ use crate::user::User;
 use crate::user::activation::Activation;
 use crate::user::first_method::InvitationRequests;
 use crate::user::import::UsedUp;
+use crate::user::restriction::UserRestrictions;
 
 additions! { V6:
     enum Command {
@@ -67,6 +68,10 @@ additions! { V6:
         candidates: OrdMap<UserId, Arc<LinkCandidate>>,
     }
 
+    struct Change {
+        origin: ChangeOrigin,
+    }
+
     struct UserChange {
         confirmed_group: Option<Arc<str>>,
     }
@@ -80,6 +85,7 @@ additions! { V6:
         321 => TokenKeyRevoked,
         322 => ApiKeyRevoked,
         323 => ClientSecretRevoked,
+        324 => ImportRestricted(Arc<str>),
         380 => KeyHeld,
     }
 
@@ -159,6 +165,19 @@ layouts! { V6:
     struct AppliedRecord {
         values: Arc<[[u8; 8]]>,
         versions: Arc<[[u8; 8]]>,
+    }
+
+    enum ChangeOrigin {
+        0 => Manual,
+        1 => Import,
+        2 => OverwritingImport,
+    }
+
+    struct UserRestrictions {
+        removed_from: Vec<GroupId>,
+        added_to: Vec<GroupId>,
+        ends_by: Option<Timestamp>,
+        former_contacts: Vec<[u8; 16]>,
     }
 
     struct InvitationRequests {

@@ -15,7 +15,10 @@ impl User {
     }
 
     /// The groups of this user that `other` is not in.
-    fn groups_beyond<'a>(&'a self, other: Option<&'a Self>) -> impl Iterator<Item = &'a Arc<str>> {
+    pub(crate) fn groups_beyond<'a>(
+        &'a self,
+        other: Option<&'a Self>,
+    ) -> impl Iterator<Item = &'a Arc<str>> {
         self.profile.groups.iter().filter(move |name| !other.is_some_and(|it| it.is_in(name)))
     }
 }
@@ -60,6 +63,9 @@ impl State {
             earlier.enabled == user.enabled && earlier.profile.groups == user.profile.groups
         });
         if self.rules().has_groups && !is_same {
+            for group in earlier.into_iter().flat_map(|it| it.groups_beyond(user.as_deref())) {
+                self.remember_membership(id, group);
+            }
             self.count_memberships(id, earlier, user.as_deref());
             self.settle_roles([id]);
         }

@@ -1,9 +1,11 @@
 //! Whether membership in a group makes a policy stricter or weaker. A sync must not take away the one, or
 //! hand out the other, only because a group was deleted or has a familiar name.
 
+use super::GroupUse;
 use crate::campaign::Campaign;
 use crate::client::{GroupFactor, SecondFactor};
 use crate::factor::Factor;
+use crate::id::UserId;
 use crate::state::State;
 
 impl State {
@@ -24,6 +26,29 @@ impl State {
         self.campaigns_of_group(name).any(grants_grace)
             || self.has_group_setting(name)
             || self.any_override(name, relaxes)
+    }
+
+    /// Whether a user who joins the group `name` gets a stricter policy, and nothing else.
+    pub(crate) fn joining_only_restricts(&self, name: &str) -> bool {
+        let gives_access = self.uses_of_group(name).iter().any(|place| {
+            matches!(place, GroupUse::Allowed(_) | GroupUse::ReplyRule(_) | GroupUse::Deputy(_))
+        });
+        self.is_strict_group(name) && !gives_access
+    }
+
+    /// Whether a `user` who leaves the group `name` gets a weaker policy, and loses no application.
+    pub(crate) fn leaving_only_relaxes(&self, user: UserId, name: &str) -> bool {
+        let Some(user) = self.user(user) else { return false };
+        let loses_application = self.clients().any(|(_, client)| {
+            let admitting = client.allowed_groups().iter().filter(|group| user.is_in(group));
+            admitting.map(|group| &**group).eq([name])
+        });
+        self.is_strict_group(name) && !loses_application
+    }
+
+    fn is_strict_group(&self, name: &str) -> bool {
+        let has_role = self.group_by_name(name).is_some_and(|(_, group)| !group.grants.is_empty());
+        self.group_tightens_policy(name) && !self.group_relaxes_policy(name) && !has_role
     }
 
     fn campaigns_of_group(&self, name: &str) -> impl Iterator<Item = &Campaign> {

@@ -19,7 +19,9 @@ use super::synced::{self, SuspectSources};
 use super::trace::{IS_ADMINISTRATOR, IS_PROMOTED};
 use super::{EXISTS, Edit, NextStep, RecordKey, Reversal, Slot, SlotKind, Trace};
 use crate::access::actor::Actor;
-use crate::command::{Applied, Change, DisputeChange, EditClient, Entry, Refusal, Revert};
+use crate::command::{
+    Applied, Change, ChangeOrigin, DisputeChange, EditClient, Entry, Refusal, Revert,
+};
 use crate::format::Format;
 use crate::history::record::{Event, FieldChange, Record};
 use crate::id::{AccessId, PolicyId, RequestId, UserId};
@@ -491,6 +493,7 @@ fn try_revert(
         actor: reviewer.clone(),
         from: SmolStr::default(),
         command: Box::new(command.clone().into()),
+        origin: ChangeOrigin::Manual,
     };
     let entry = Entry { time: state.time, command: change.into() };
     if let Applied::Refused(refusal) = state.apply(u64::MAX, &entry) {

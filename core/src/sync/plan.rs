@@ -19,6 +19,7 @@ use crate::limits::{
 };
 use crate::mutant::Mutant;
 use crate::state::State;
+use crate::user::device::Phone;
 use crate::user::device::PhoneOrigin;
 use crate::user::{Method, Profile, User, UserEntry};
 
@@ -356,7 +357,14 @@ impl State {
         // Write access to the source must not give anybody a second factor of an administrator.
         let administrator = user.filter(|_| id.is_some_and(|id| !self.grants(id).is_empty()));
         let phones = match (person.phones.as_deref().filter(|_| is_active), administrator) {
-            (Some(wanted), None) => Some(self.plan_phones(user, &link.phones, wanted)),
+            (Some(wanted), None) => {
+                // A revoked number counts as given, so it is not added.
+                let is_revoked =
+                    |phone: &&Phone| id.is_some_and(|id| self.has_lost_contact(id, &phone.number));
+                let revoked = wanted.iter().filter(is_revoked);
+                let given: Vec<_> = link.phones.iter().chain(revoked).cloned().collect();
+                Some(self.plan_phones(user, &given, wanted))
+            }
             (Some(wanted), Some(user)) => self.plan_outdated_phones(user, &link.phones, wanted),
             (None, _) => Some(PhonePlan::keeping(&link.phones)),
         };

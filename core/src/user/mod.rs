@@ -22,6 +22,7 @@ pub mod notice;
 mod recovered;
 pub mod recovery;
 pub mod reminder;
+pub(crate) mod restriction;
 pub mod self_service;
 pub mod strength;
 

@@ -18,7 +18,14 @@ fn set_webhook(url: &str) -> Command {
 /// Makes a change, and returns its records as text.
 fn recorded(replica: &mut Replica, command: Command) -> String {
     let (request, actor) = (request_id(replica.index()), Actor::Node(1));
-    let change = Change { request, since: 0, actor, from: "".into(), command: Box::new(command) };
+    let change = Change {
+        request,
+        since: 0,
+        actor,
+        from: "".into(),
+        command: Box::new(command),
+        origin: Default::default(),
+    };
     assert_eq!(replica.apply(change.into()), Applied::Done);
     let records = replica.state.take_records();
     let records = records.iter().map(|record| Record::decode(&record.bytes).expect("a record"));

@@ -7,7 +7,7 @@ use smol_str::SmolStr;
 use watchword_base::{clock, random};
 use watchword_cluster::Cluster;
 use watchword_core::access::actor::Actor;
-use watchword_core::command::Change;
+use watchword_core::command::{Change, ChangeOrigin};
 use watchword_core::history::Digest;
 use watchword_core::history::event::BY_USER;
 use watchword_core::id::{RequestId, UserId};
@@ -36,6 +36,8 @@ pub struct ActorContext {
     /// so that they are neighbours in the state's maps. `apply` then copies a few nodes of each map for
     /// the whole batch, and not several for each row.
     is_in_batch: bool,
+    /// Whether its changes come from a file.
+    pub(crate) origin: ChangeOrigin,
     /// The user whom the answer shows.
     subject: Arc<OnceLock<UserId>>,
     /// How many changes this request has made. Each has an id of its own.
@@ -96,6 +98,7 @@ impl ActorContext {
             request: None,
             receipt: None,
             is_in_batch: false,
+            origin: ChangeOrigin::Manual,
             subject: Arc::default(),
             made: Arc::default(),
             drawn: Arc::default(),
@@ -107,6 +110,12 @@ impl ActorContext {
     #[must_use]
     pub fn in_browser(self, browser: Browser) -> Self {
         Self { browser, ..self }
+    }
+
+    /// The same request, for an import that may `overwrite` the restrictions of its users, or may not.
+    pub(crate) fn importing(&self, overwrite: bool) -> Self {
+        let origin = if overwrite { ChangeOrigin::OverwritingImport } else { ChangeOrigin::Import };
+        Self { origin, ..self.clone() }
     }
 
     /// The request that somebody has made with `key`, to do `what`.
@@ -127,6 +136,7 @@ impl ActorContext {
             request,
             receipt: self.receipt.clone(),
             is_in_batch,
+            origin: self.origin,
             ..Self::new(self.actor.clone(), &self.from, None)
         }
     }
@@ -262,7 +272,9 @@ impl ActorContext {
         }
         let request = self.next_change()?;
         let (actor, from) = (self.actor.clone(), self.from.clone());
-        Ok(Change { request, since, actor, from, command: Box::new(command) }.into())
+        let origin =
+            if state.rules().remembers_restrictions { self.origin } else { ChangeOrigin::Manual };
+        Ok(Change { request, since, actor, from, command: Box::new(command), origin }.into())
     }
 
     /// Notes that a change was made.

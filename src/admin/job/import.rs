@@ -8,10 +8,12 @@ use watchword_api::{self as api, ImportFile, ImportRow, JobField, JobOutcome, Jo
 use watchword_base::compiled_here;
 use watchword_base::text::CodePages;
 use watchword_core::State;
+use watchword_core::command::ChangeOrigin;
 use watchword_core::format::Rules;
 use watchword_core::id::UserId;
 use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
+use watchword_core::user::{User, UserEntry};
 use watchword_import::{ATTRIBUTE_PREFIX, Reading, RowError, read_rows};
 
 use super::requester::Requester;
@@ -62,13 +64,16 @@ struct Rehearsal {
 impl Handler<api::PrepareImport> for Admin {
     async fn handle(&self, op: api::PrepareImport) -> Result<JobView, AdminError> {
         let state = self.state().await?;
-        Work::Import.check(&state, &self.context.actor)?;
+        let overwrite = op.body.overwrite;
+        let work = if overwrite { Work::OverwritingImport } else { Work::Import };
+        work.check(&state, &self.context.actor)?;
         let rules = state.rules();
         let is_update_only = op.body.update_only;
         let table = watchword_cluster::off_thread(move || read(&op.body, rules)).await;
         let Table { columns, lines, notes } = table.map_err(|_| AdminError::UnexpectedResult)??;
         let worker = Requester::of(&self.context.actor)?.acting(self, &self.context.from);
-        let job = self.jobs.add_job(self, &state, Work::Import).await?;
+        let worker = worker.with_context(worker.context.importing(overwrite));
+        let job = self.jobs.add_job(self, &state, work).await?;
         {
             let mut job = job.lock();
             (job.total, job.notes) = (lines.len(), notes);
@@ -149,20 +154,23 @@ impl Jobs {
         lines: Vec<Line>,
     ) -> Result<JobState, AdminError> {
         for Line { number, row, has_state } in lines {
-            let mut item = match row {
+            let items = match row {
                 Ok(row) => {
                     let name = row.user.username.clone();
                     match self.preview_row(&worker, &mut rehearsal, number, row, has_state).await {
                         Err(error) if is_about_row(&error) => {
-                            Item::refused(name, error.to_string())
+                            vec![Item::refused(name, error.to_string())]
                         }
-                        item => item?,
+                        items => items?,
                     }
                 }
-                Err(reason) => Item::refused(String::new(), reason),
+                Err(reason) => vec![Item::refused(String::new(), reason)],
             };
-            item.row.line = Some(number);
-            job.lock().items.push(item);
+            job.lock().total += items.len().saturating_sub(1);
+            for mut item in items {
+                item.row.line = Some(number);
+                job.lock().items.push(item);
+            }
             if job.lock().is_stopping {
                 return Ok(JobState::Cancelled);
             }
@@ -172,6 +180,7 @@ impl Jobs {
         Ok(JobState::Ready)
     }
 
+    /// A row that applies only in part has a second item, which says what is skipped.
     async fn preview_row(
         &self,
         worker: &Admin,
@@ -179,39 +188,67 @@ impl Jobs {
         line: u64,
         row: Box<ImportRow>,
         has_state: bool,
-    ) -> Result<Item, AdminError> {
-        let (name, state) = (FullName::canonical(&row.user.username)?, &rehearsal.state);
-        let Some(id) = user_of_row(state, &row.user.username)? else {
+    ) -> Result<Vec<Item>, AdminError> {
+        let name = FullName::canonical(&row.user.username)?;
+        let Some(id) = user_of_row(&rehearsal.state, &row.user.username)? else {
             if rehearsal.is_update_only {
                 return Err(left("no user has this name, and this import only updates users"));
             }
-            return preview_addition(worker, rehearsal, (line, &name), row).await;
+            return Ok(vec![preview_addition(worker, rehearsal, (line, &name), row).await?]);
         };
+        let state = &rehearsal.state.clone();
         if state.find_user(&row.user.username).ok().flatten() != Some(id) {
             let all = state.called_alike(&name).join(" and ");
             return Err(left(&format!(
                 "the username is ambiguous (it matches {all}); include the domain"
             )));
         }
-        let mut item = preview_update(worker, rehearsal, id, &row, has_state)?;
-        let first = *rehearsal.lines.entry(id).or_insert(line);
-        if item.steps.is_empty() {
-            return Ok(item);
+        let user = (id, state.user(id).ok_or(AdminError::UnexpectedResult)?);
+        let mut found = RowDifferences::of(state, user, &row, &rehearsal.columns);
+        found.edit.enabled = found.edit.enabled.filter(|_| has_state);
+        let mut skipped = Vec::new();
+        if worker.context.origin == ChangeOrigin::Import {
+            skipped.extend(found.keep_restrictions(state, user)?.iter().map(ToString::to_string));
         }
-        if first != line {
+        let ending = found.ending();
+        let mut item = preview_update(state, user, &row, found)?;
+        let first = *rehearsal.lines.entry(id).or_insert(line);
+        if first != line && !item.steps.is_empty() {
             return Err(left(&format!("duplicate of line {first} (user {})", item.row.username)));
+        }
+        if let Some(reason) = self.rehearse_item(worker, rehearsal, &item).await? {
+            skipped.push(reason);
+            // A mistake in another cell must not leave a leaver's access.
+            item = preview_update(state, user, &row, ending)?;
+            if self.rehearse_item(worker, rehearsal, &item).await?.is_some() {
+                item.steps.clear();
+            }
+        }
+        item.row.reason = ignored_cells(worker, state, user.1, &row, has_state)?;
+        if skipped.is_empty() {
+            return Ok(vec![item]);
+        }
+        let skipped = Item::refused(item.row.username.clone(), skipped.join("; "));
+        Ok(if item.steps.is_empty() { vec![skipped] } else { vec![item, skipped] })
+    }
+
+    /// Adds the steps of `item` to the rehearsal, or returns why they are refused.
+    async fn rehearse_item(
+        &self,
+        worker: &Admin,
+        rehearsal: &mut Rehearsal,
+        item: &Item,
+    ) -> Result<Option<String>, AdminError> {
+        if item.steps.is_empty() {
+            return Ok(None);
         }
         let mut after = rehearsal.state.clone();
         match self.rehearse_steps(worker, &mut after, &item.steps).await {
             Ok(_) => rehearsal.state = after,
-            Err(error) if is_about_row(&error) => {
-                item.steps.clear();
-                (item.row.outcome, item.row.reason) =
-                    (JobOutcome::Refused, Some(error.to_string()));
-            }
+            Err(error) if is_about_row(&error) => return Ok(Some(error.to_string())),
             Err(error) => return Err(error),
         }
-        Ok(item)
+        Ok(None)
     }
 }
 
@@ -239,18 +276,13 @@ async fn preview_addition(
     Ok(item)
 }
 
-/// The steps that make the user `id` like the row. They add names and phones, and take none away.
+/// The steps that make a user like the row. They add names and phones, and take none away.
 fn preview_update(
-    worker: &Admin,
-    Rehearsal { state, columns, .. }: &Rehearsal,
-    id: UserId,
+    state: &State,
+    (id, user): UserEntry<'_>,
     row: &ImportRow,
-    has_state: bool,
+    RowDifferences { edit, aliases, phone }: RowDifferences,
 ) -> Result<Item, AdminError> {
-    let user = state.user(id).ok_or(AdminError::UnexpectedResult)?;
-    let mut found = RowDifferences::of(state, (id, user), row, columns);
-    found.edit.enabled = found.edit.enabled.filter(|_| has_state);
-    let RowDifferences { edit, aliases, phone } = found;
     let mut fields = Vec::new();
     for (name, text) in edit.texts() {
         fields.extend(text.map(|(before, after)| field(name, after.clone(), Some(before.clone()))));
@@ -283,13 +315,33 @@ fn preview_update(
     let steps = steps.into_iter().map(|step| Step::Change(id, step)).collect();
     let mut item = Item::new(state.own_name(id).to_string(), outcome, steps);
     item.row.fields = fields;
-    let token = row.device.clone().map(|spec| worker.holds(state, user, spec)).transpose()?;
-    let has_password = row.user.password.is_some() || row.user.password_hash.is_some();
-    let skipped = [(has_password, "password"), (token == Some(false), "token")];
-    let skipped: Vec<_> = skipped.iter().filter(|(is, _)| *is).map(|(_, what)| *what).collect();
-    item.row.reason = (!skipped.is_empty())
-        .then(|| format!("the {} in the file is ignored for existing users", skipped.join(" or ")));
     Ok(item)
+}
+
+/// Says what the row has, and what no update applies to `user`.
+fn ignored_cells(
+    worker: &Admin,
+    state: &State,
+    user: &User,
+    row: &ImportRow,
+    has_state: bool,
+) -> Result<Option<String>, AdminError> {
+    let mut ignored = Vec::new();
+    if row.user.password.is_some() || row.user.password_hash.is_some() {
+        ignored.push("password");
+    }
+    if let Some(token) = &row.device
+        && !worker.holds(state, user, token.clone())?
+    {
+        ignored.push("token");
+    }
+    if has_state && !row.user.disabled && !user.enabled {
+        ignored.push("enabled state");
+    }
+    if ignored.is_empty() {
+        return Ok(None);
+    }
+    Ok(Some(format!("the {} in the file is ignored for existing users", ignored.join(" or "))))
 }
 
 /// What is stored of a new user.

@@ -7,6 +7,7 @@ use watchword_api::{BulkAction, JobOutcome, JobState};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_core::access::actor::Actor;
+use watchword_core::command::ChangeOrigin;
 use watchword_core::user::activation::CodeDigest;
 use watchword_core::{Refusal, State};
 
@@ -68,9 +69,14 @@ impl Jobs {
         };
         let at_once = match work {
             Work::Bulk(BulkAction::Invite | BulkAction::InviteAgain, _) => MAILS_AT_ONCE,
-            Work::Bulk(..) | Work::Import => ROWS_AT_ONCE,
+            Work::Bulk(..) | Work::Import | Work::OverwritingImport => ROWS_AT_ONCE,
         };
-        let context = worker.context.without_receipt(request).for_row(usize::from(is_undo));
+        let mut context = worker.context.without_receipt(request).for_row(usize::from(is_undo));
+        context.origin = match work {
+            Work::Import => ChangeOrigin::Import,
+            Work::OverwritingImport => ChangeOrigin::OverwritingImport,
+            Work::Bulk(..) => ChangeOrigin::Manual,
+        };
         let later = self.later_changes(job).await?;
         self.store.save(job).await?;
         let run = Run { job, work, later, turn: tokio::sync::Mutex::default() };

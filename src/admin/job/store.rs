@@ -94,6 +94,8 @@ pub(super) struct Job {
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) enum Work {
     Import,
+    /// An import that may undo what was taken from its users.
+    OverwritingImport,
     /// With its group.
     Bulk(BulkAction, Option<String>),
 }
@@ -393,7 +395,7 @@ impl Job {
             rows.skip(skip.unwrap_or_default()).take(JOB_PAGE_ROWS).cloned().collect()
         });
         let (action, group) = match &self.work {
-            Work::Import => (None, None),
+            Work::Import | Work::OverwritingImport => (None, None),
             Work::Bulk(action, group) => (Some(*action), group.clone()),
         };
         let total = self.total as u64;
@@ -426,7 +428,7 @@ impl Work {
     pub(super) fn needs(&self) -> Permission {
         match self {
             Self::Bulk(action, _) if !action.edits() => Permission::HelpUsers,
-            Self::Bulk(..) | Self::Import => Permission::EditUsers,
+            Self::Bulk(..) | Self::Import | Self::OverwritingImport => Permission::EditUsers,
         }
     }
 
@@ -435,7 +437,9 @@ impl Work {
     pub(super) fn check(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
         match self {
             Self::Bulk(action, _) if !action.regroups() => state.check_some(actor, self.needs()),
-            Self::Bulk(..) | Self::Import => state.check_permission(actor, self.needs(), None),
+            Self::Bulk(..) | Self::Import | Self::OverwritingImport => {
+                state.check_permission(actor, self.needs(), None)
+            }
         }
     }
 }

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use watchword_api::{self as api, DeviceSpec, ImportRow, RowOutcome};
-use watchword_core::command::{Entry, NewDevice};
+use watchword_core::command::{ChangeOrigin, Entry, NewDevice};
 use watchword_core::id::{DeviceId, UserId};
 use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
@@ -25,6 +25,7 @@ use watchword_base::{clock, compiled_here};
 impl Handler<api::ImportUsers> for Admin {
     async fn handle(&self, op: api::ImportUsers) -> Result<Vec<RowOutcome>, AdminError> {
         let rows = op.body;
+        let importer = self.with_context(self.context.importing(op.query.overwrite));
         self.fingerprinter.catch_up().await?;
         let state = self.state().await?;
         // A role for some groups adds nobody, and must not learn from the rows who exists.
@@ -51,7 +52,7 @@ impl Handler<api::ImportUsers> for Admin {
             prepared.push(match is_other {
                 true => Err(without_token(&row.user.username)),
                 false => {
-                    self.with_context(self.context.for_row(place))
+                    self.with_context(importer.context.for_row(place))
                         .row_addition(&state, row, is_shared)
                         .await
                 }
@@ -66,7 +67,7 @@ impl Handler<api::ImportUsers> for Admin {
             };
             names.get(row) == Some(&bare(taken))
         };
-        self.propose_rows(&state, prepared, is_there, op.query.dry_run).await
+        importer.propose_rows(&state, prepared, is_there, op.query.dry_run).await
     }
 
     fn repetition(op: &api::ImportUsers) -> Repetition {
@@ -154,6 +155,9 @@ impl Admin {
                 _ => Err(Refusal::UserExists(name.bare().as_str().into()).into()),
             };
         }
+        if self.context.origin == ChangeOrigin::Import {
+            state.check_imported_name(&name)?;
+        }
         let device = row.device.map(|spec| self.row_token(state, spec)).transpose()?;
         let phone = row.phone.map(|spec| new_phone(&spec)).transpose()?;
         let phone =
@@ -177,13 +181,17 @@ impl Admin {
 /// The existing user whom a row with this `username` is about.
 ///
 /// # Errors
-/// When a user has that name without a domain, and may be somebody else.
+/// When a user has that name only without its domain, or only as an email address, and may be somebody else.
 pub(crate) fn user_of_row(state: &State, username: &str) -> Result<Option<UserId>, AdminError> {
     let name = FullName::canonical(username)?;
     match state.namesake(&name) {
         Some(id) if !state.has_domain_of(id, username) => Err(AdminError::invalid(format!(
             "{name} may be a different person than the existing user {}. If the domain is yours, \
              add it to the user.realms setting; otherwise, give that user an alias with their own domain",
+            state.own_name(id)
+        ))),
+        Some(id) if state.is_only_mail_of(id, &name) => Err(AdminError::invalid(format!(
+            "{name} is only the email address of user {}; if that is the same person, use the username",
             state.own_name(id)
         ))),
         found => Ok(found),

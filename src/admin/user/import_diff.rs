@@ -4,13 +4,14 @@
 //! that runs as a job shows the same differences, and can apply them.
 
 use watchword_api::{self as api, Comparison, GIVEN_NAME, ImportRow, SURNAME, parse_phone};
-use watchword_base::compiled_here;
-use watchword_core::State;
+use watchword_base::{clock, compiled_here};
+use watchword_core::time::Timestamp;
 use watchword_core::user::device::Kind;
 use watchword_core::user::name_index::FullName;
 use watchword_core::user::{User, UserEntry};
+use watchword_core::{Refusal, State};
 
-use crate::user::end_date::end_date_text;
+use crate::user::end_date::{end_date_text, parse_end_date};
 use crate::user::profile_edit::{AttributeEdit, ProfileEdit, language_of};
 use crate::user::{attribute, synced_groups};
 use crate::{Admin, AdminError, Handler, Repetition};
@@ -105,6 +106,51 @@ impl RowDifferences {
         let aliases = spec.aliases.iter().filter(|name| !is_called(name)).cloned().collect();
         Self { edit, aliases, phone: lacks_phone(state, user, row) }
     }
+
+    /// Drops what would undo a restriction of the user, so that the rest of the row still applies. Returns the
+    /// reasons.
+    pub(crate) fn keep_restrictions(
+        &mut self,
+        state: &State,
+        (id, user): UserEntry<'_>,
+    ) -> Result<Vec<Refusal>, AdminError> {
+        let mut refusals = Vec::new();
+        let mut passes = |check: Result<(), Refusal>| check.map_err(|it| refusals.push(it)).is_ok();
+        self.edit.join.retain(|group| passes(state.check_imported_join(id, group)));
+        self.edit.leave.retain(|group| passes(state.check_imported_leave(id, group)));
+        self.edit.mail.take_if(|(_, mail)| !passes(state.check_imported_contact(id, mail)));
+        self.phone.take_if(|number| !passes(state.check_imported_contact(id, number)));
+        // The step says what is wrong with an alias that is no name.
+        self.aliases.retain(|alias| {
+            FullName::canonical(alias).map_or(true, |name| passes(state.check_imported_name(&name)))
+        });
+        if let Some((_, date)) = &self.edit.valid_until {
+            let end = parse_end_date(state, "valid_until", date, None)?;
+            if !passes(check_stays_expired(user, end).and(state.check_imported_end(id, end))) {
+                self.edit.valid_until = None;
+            }
+        }
+        Ok(refusals)
+    }
+
+    /// The part that ends the account.
+    pub(crate) fn ending(&self) -> Self {
+        // Dates sort as text, and before "never".
+        let valid_until = self.edit.valid_until.clone().filter(|(before, after)| after < before);
+        let edit =
+            ProfileEdit { enabled: self.edit.enabled, valid_until, ..ProfileEdit::default() };
+        Self { edit, aliases: Vec::new(), phone: None }
+    }
+}
+
+/// The row may be about a new employee who has got a leaver's username. Only an undo knows better, so `apply`
+/// does not check this.
+fn check_stays_expired(user: &User, end: Option<Timestamp>) -> Result<(), Refusal> {
+    let now = clock::now();
+    if user.has_ended(now) && end.is_none_or(|end| end > now) {
+        return Err(Refusal::ImportRestricted("reopen an expired account".into()));
+    }
+    Ok(())
 }
 
 /// The attributes that `row` names, and in which `user` differs from it.
@@ -189,7 +235,6 @@ fn lacks_phone(state: &State, user: &User, row: &ImportRow) -> Option<String> {
 mod tests {
     use watchword_core::command::{AddUser, Entry};
     use watchword_core::id::UserId;
-    use watchword_core::time::Timestamp;
     use watchword_core::user::Profile;
     use watchword_core::user::name::UserName;
     use watchword_core::{Applied, Command};

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::operation::operations;
 use crate::wire::{Items, Json};
-use crate::{DeviceSpec, DryRun, PhoneSpec, UserSpec};
+use crate::{DeviceSpec, PhoneSpec, UserSpec};
 
 /// Rows that one request may carry.
 pub const BATCH_ROWS_MAX: usize = 1_000;
@@ -17,7 +17,7 @@ operations! {
     ImportUsers: POST "/import" {
         audience: Needs(EditUsers),
         influence: NamedUsers,
-        query: DryRun,
+        query: ImportQuery,
         body: Json<Vec<ImportRow>>,
         answer: Items<RowOutcome>,
     }
@@ -29,6 +29,17 @@ operations! {
         body: Json<Comparison>,
         answer: Items<Vec<String>>,
     }
+}
+
+/// How users are imported.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct ImportQuery {
+    /// Only find out what the result would be.
+    pub dry_run: bool,
+    /// Also add users who were deleted.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub overwrite: bool,
 }
 
 /// The result for one row.

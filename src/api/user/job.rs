@@ -92,6 +92,9 @@ pub struct ImportFile {
     /// Skips the rows that match no user, so that a typing error adds nobody.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub update_only: bool,
+    /// Also brings back deleted users, and the groups, end dates and phones that were taken away.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub overwrite: bool,
 }
 
 /// An action, and whom it is for: either `users` or `filter`.

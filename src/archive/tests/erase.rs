@@ -68,7 +68,17 @@ impl Log {
     fn change(&mut self, command: Command) {
         let (request, command) = (RequestId([self.index; 16]), Box::new(command));
         let actor = Actor::Local { node: 1, name: "root".into() };
-        self.apply(Change { request, since: 0, actor, from: "".into(), command }.into());
+        self.apply(
+            Change {
+                request,
+                since: 0,
+                actor,
+                from: "".into(),
+                command,
+                origin: Default::default(),
+            }
+            .into(),
+        );
     }
 
     fn add(&mut self, user: u8, name: &str) {

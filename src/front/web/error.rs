@@ -306,6 +306,7 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::RevertWouldOpen
         | Refusal::CampaignExists(_)
         | Refusal::UserHeld(_)
+        | Refusal::ImportRestricted(_)
         | Refusal::NoPasswordChoice(_)
         | Refusal::FeatureDisabled(_) => (StatusCode::CONFLICT, "conflict"),
         Refusal::ChangedMeanwhile => (StatusCode::CONFLICT, "changed"),

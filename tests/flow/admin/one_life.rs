@@ -79,7 +79,7 @@ async fn assert_key_stays_out(at: &Scene, reason: &str) {
         let stock = at.perform(api::ImportTokens { query: DryRun::default(), body }).await.done();
         let user = UserSpec { username: "new".to_owned(), ..UserSpec::default() };
         let body = vec![ImportRow { user, device: Some(spec), phone: None }];
-        let users = at.perform(api::ImportUsers { query: DryRun::default(), body }).await.done();
+        let users = at.perform(api::ImportUsers { query: Default::default(), body }).await.done();
         for outcome in stock.iter().chain(&users) {
             assert!(
                 matches!(outcome, RowOutcome::Refused(why) if why.contains(reason)),

@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::pin::Pin;
 
 use data_encoding::BASE32_NOPAD;
-use watchword_api::{self as api, DeviceKind, DeviceSpec, DryRun, ImportRow, RowOutcome, UserSpec};
+use watchword_api::{self as api, DeviceKind, DeviceSpec, ImportRow, RowOutcome, UserSpec};
 use watchword_core::factor::{Algorithm, Generator};
 use watchword_sim::cluster_setup::cheap_hash;
 
@@ -98,8 +98,9 @@ impl IntoFuture for NewUser {
                 token.key = Some(BASE32_NOPAD.encode(&key));
             }
             let name = row.user.username.clone();
-            let added =
-                scene.perform(api::ImportUsers { query: DryRun::default(), body: vec![row] });
+            // As by hand, it may have the name of a former user.
+            let query = api::ImportQuery { dry_run: false, overwrite: true };
+            let added = scene.perform(api::ImportUsers { query, body: vec![row] });
             assert_eq!(added.await.done(), [RowOutcome::Added], "{name}");
             User { password, key, wrong_passcodes_used: Cell::new(0) }
         })

@@ -97,7 +97,7 @@ fn a_key_is_not_lost_because_its_user_is_there() {
             watchword_api::ImportRow { user, device, phone: Some(phone) }
         };
         let import = async |rows: Vec<_>| {
-            at.perform(api::ImportUsers { query: DryRun::default(), body: rows }).await.done()
+            at.perform(api::ImportUsers { query: Default::default(), body: rows }).await.done()
         };
         let lost = RowOutcome::Refused(
             "user \"jo\" already exists but has no token with this secret key; use the \

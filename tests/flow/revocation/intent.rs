@@ -12,6 +12,8 @@ pub(super) struct Intent {
     pub(super) revokes: Vec<Revocation>,
     /// The revocations that it ends.
     pub(super) lifts: Vec<Cause>,
+    /// Those that it ends only if an import has made them.
+    pub(super) lifts_imported: Vec<Cause>,
     /// It ends all revocations of this author, as an undo or a revert does.
     pub(super) lifts_all_by: Option<Author>,
 }
@@ -29,6 +31,7 @@ pub(super) struct Revocation {
 pub(super) enum Author {
     Host,
     Job(usize),
+    Import(usize),
     /// The administrator whose changes are reverted.
     Intruder,
 }
@@ -98,6 +101,7 @@ impl Intent {
         self.may_take.extend(other.may_take);
         self.revokes.extend(other.revokes);
         self.lifts.extend(other.lifts);
+        self.lifts_imported.extend(other.lifts_imported);
         self.lifts_all_by = self.lifts_all_by.or(other.lifts_all_by);
         self
     }
@@ -107,6 +111,11 @@ impl Intent {
             revocation.author = author;
         }
         self
+    }
+
+    /// The same in a file, which gives back only what a file has taken.
+    pub(super) fn imported(self) -> Self {
+        Self { lifts: Vec::new(), lifts_imported: self.lifts, ..self }
     }
 
     /// What it takes to undo it.

@@ -10,7 +10,7 @@ use watchword_core::{Entry, State};
 use watchword_keys::Keyring;
 
 use super::command;
-use super::intent::{Intent, Revocation, Scope};
+use super::intent::{Author, Intent, Revocation, Scope};
 use super::right::{Reader, Right, Secret, Vault};
 
 /// A revocation without an end must still hold after this time.
@@ -75,7 +75,11 @@ impl Judge {
         keys: &Keyring,
     ) -> Result<()> {
         self.revocations.retain(|it| {
-            !intent.lifts.contains(&it.cause) && intent.lifts_all_by != Some(it.author)
+            let is_revised =
+                matches!(it.author, Author::Import(_)) && intent.lifts_imported.contains(&it.cause);
+            !intent.lifts.contains(&it.cause)
+                && !is_revised
+                && intent.lifts_all_by != Some(it.author)
         });
         for (index, entry) in entries {
             // A restart may write an entry again.

@@ -1,6 +1,6 @@
 //! What scripts do to users, and what they read back.
 
-use watchword_api::{self as api, DryRun, ImportRow, UserSpec, UserState};
+use watchword_api::{self as api, ImportRow, UserSpec, UserState};
 use watchword_core::user::Method;
 
 use super::script::{Script, SoapReply, actions, xml};
@@ -198,7 +198,7 @@ fn a_search_reads_all_pages_of_the_api_and_says_whether_it_is_complete() {
             phone: None,
         };
         let body = (0..1_000).map(row).collect();
-        at.perform(api::ImportUsers { query: DryRun::default(), body }).await.done();
+        at.perform(api::ImportUsers { query: Default::default(), body }).await.done();
         for (limit, rows, is_complete) in [
             ("1", 1, "false"),
             ("1001", 1_001, "false"),

@@ -163,7 +163,7 @@ impl Founding {
             node.admin.call(api::EditSettings { query: DryRun::default(), body: edit }).await?;
             node.admin.call(api::AddApplication { body: client }).await?;
             let outcomes =
-                node.admin.call(api::ImportUsers { query: DryRun::default(), body: rows }).await?;
+                node.admin.call(api::ImportUsers { query: Default::default(), body: rows }).await?;
             ensure!(outcomes.iter().all(|outcome| *outcome == RowOutcome::Added), "{outcomes:?}");
             let mut phones = Vec::new();
             for name in names {

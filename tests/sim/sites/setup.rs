@@ -128,7 +128,7 @@ impl Office {
                 node.admin.call(api::AddApplication { body: client }).await?;
             }
             let outcomes =
-                node.admin.call(api::ImportUsers { query: DryRun::default(), body: rows }).await?;
+                node.admin.call(api::ImportUsers { query: Default::default(), body: rows }).await?;
             ensure!(outcomes.iter().all(|outcome| *outcome == RowOutcome::Added), "{outcomes:?}");
             Ok(())
         });

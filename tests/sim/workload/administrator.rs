@@ -122,7 +122,7 @@ pub(crate) async fn populate(
         role_changes::appoint(&node.admin).await?;
         source_runs::add_source(&node.cluster).await?;
         let outcomes =
-            node.admin.call(api::ImportUsers { query: DryRun::default(), body: rows }).await?;
+            node.admin.call(api::ImportUsers { query: Default::default(), body: rows }).await?;
         ensure!(outcomes.iter().all(|outcome| *outcome == RowOutcome::Added), "{outcomes:?}");
         for provider in providers(fingerprint) {
             node.admin.call(api::PutProvider { body: provider }).await?;

@@ -52,6 +52,9 @@ impl Apply for ImportDevice {
         if barred.is_some() && (!self.revives || device.codes().is_some()) {
             return Err(Refusal::ImportBarred);
         }
+        if !self.revives && user.is_some_and(|user| state.is_revoked_phone(user, &new.kind)) {
+            return Err(Refusal::ImportBarred);
+        }
         if let Some(oath) = device.oath_mut() {
             barred.into_iter().for_each(|used| oath.use_up(used));
             // No export has the logins after it, and some have no last step at all.

@@ -71,8 +71,15 @@ pub(super) fn assign(state: &mut State, id: DeviceId, user: Option<UserId>) -> R
     Ok(())
 }
 
-/// Removes a device.
+/// Removes a device, so that no file or source brings it back.
 pub(crate) fn revoke(state: &mut State, id: DeviceId) -> Result<(), Refusal> {
+    let device = state.device(id).ok_or(Refusal::DeviceUnknown)?.clone();
+    state.remember_revoked(&device);
+    remove(state, id)
+}
+
+/// Removes a device. If it is a phone, its source can give it again.
+pub(crate) fn remove(state: &mut State, id: DeviceId) -> Result<(), Refusal> {
     let device = state.remove_device(id).ok_or(Refusal::DeviceUnknown)?;
     state.revoke_token_key(&device);
     state.enrolments.end_of_device(id);

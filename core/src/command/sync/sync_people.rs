@@ -8,7 +8,7 @@ use super::record::SyncRecorder;
 use super::sweep_leavers::disable_leaver;
 use crate::access::actor::Actor;
 use crate::access::revocation::AccountEvent;
-use crate::command::device::ownership::{adopt, revoke};
+use crate::command::device::ownership::{adopt, remove};
 use crate::command::refusal::check_count;
 use crate::command::{Applied, Apply, Countable, Moment, Refusal};
 use crate::id::{DeviceId, GroupId, ObjectId, SourceId, UserId};
@@ -324,7 +324,7 @@ impl BatchInProgress<'_> {
         }
         for device in plan.removed {
             // The plan has just seen the device.
-            drop(revoke(state, device));
+            drop(remove(state, device));
         }
         for device in plan.adopted {
             state

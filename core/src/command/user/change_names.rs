@@ -29,13 +29,14 @@ impl ChangeNames {
 impl Apply for ChangeNames {
     fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
         let Self { user: id, ref add, ref remove } = *self;
-        state.user(id).ok_or(Refusal::UserUnknown)?;
+        let old = state.user(id).ok_or(Refusal::UserUnknown)?;
         state.check_unlinked(id, "this user's aliases")?;
         check_count(add.len(), USER_NAMES_MAX, Countable::Names)?;
         let mut next = state.clone();
         // Adding comes first, so that one name can replace another that is needed.
         add.iter().try_for_each(|name| next.add_name(id, name))?;
         remove.iter().try_for_each(|name| next.take_name(id, name))?;
+        next.remember_lost_names(id, old);
         *state = next;
         Ok(())
     }

@@ -124,6 +124,7 @@ impl Apply for ChangeUser {
             state.insert_name(&name, id);
         }
         state.follow_edit(id, Some(&user));
+        state.remember_edit(self, &user);
         Ok(())
     }
 

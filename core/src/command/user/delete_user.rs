@@ -78,8 +78,10 @@ impl Apply for DeleteUser {
             None => {
                 state.totals.last_sign_ins.remove(&id);
                 state.annotations.remove(&id);
+                state.restrictions.users.remove(&id);
             }
         }
+        state.remember_lost_names(id, &user);
         state.follow_memberships(id, Some(&user));
         state.disconnect_deleted(id);
         Ok(())

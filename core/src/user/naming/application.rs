@@ -253,6 +253,6 @@ fn bare(name: &UserName) -> UserName {
     name.folded_anew()
 }
 
-fn digest(name: &str) -> NameDigest {
+pub(crate) fn digest(name: &str) -> NameDigest {
     sha256(name).first_chunk().copied().unwrap_or_default()
 }

@@ -80,6 +80,11 @@ impl State {
         own.iter().any(is_like_mail) || self.is_realm_of(&name.domain, &own)
     }
 
+    /// Whether `name` is the email address of the user `id`, and no username. Users can often choose it.
+    pub fn is_only_mail_of(&self, id: UserId, name: &FullName) -> bool {
+        self.user(id).and_then(|user| self.mail_name_of(user)).as_ref() == Some(name)
+    }
+
     /// The name that means this user and nobody else. Administrators see it.
     pub fn own_name(&self, id: UserId) -> SmolStr {
         let Some(user) = self.user(id) else { return SmolStr::default() };

@@ -20,7 +20,15 @@ use crate::common::*;
 
 fn by(actor: Actor, request: u64, command: Command) -> Command {
     let request = request_id(request);
-    Change { request, since: 0, actor, from: "".into(), command: Box::new(command) }.into()
+    Change {
+        request,
+        since: 0,
+        actor,
+        from: "".into(),
+        command: Box::new(command),
+        origin: Default::default(),
+    }
+    .into()
 }
 
 fn refused(refusal: Refusal) -> Applied {

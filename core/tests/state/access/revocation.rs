@@ -40,7 +40,8 @@ impl Replica {
     pub(crate) fn signed(&self, actor: &Actor, command: impl Into<Command>) -> Command {
         let (request, since) = (request_id(1_000_000 + self.index()), self.index());
         let (actor, command) = (actor.clone(), Box::new(command.into()));
-        Change { request, since, actor, from: "".into(), command }.into()
+        Change { request, since, actor, from: "".into(), command, origin: Default::default() }
+            .into()
     }
 
     /// Makes a change that must succeed.

@@ -18,7 +18,15 @@ use crate::common::*;
 
 fn by(actor: &Actor, request: u64, command: Command) -> Command {
     let (request, actor) = (request_id(request), actor.clone());
-    Change { request, since: 0, actor, from: "".into(), command: Box::new(command) }.into()
+    Change {
+        request,
+        since: 0,
+        actor,
+        from: "".into(),
+        command: Box::new(command),
+        origin: Default::default(),
+    }
+    .into()
 }
 
 fn administrator(user: UserId) -> Actor {

@@ -395,6 +395,7 @@ fn exact_commands() -> Vec<(&'static str, Command)> {
                 actor: Actor::Local { node: 1, name: "root".into() },
                 from: "192.0.2.7".into(),
                 command: Box::new(GrantRoles { user: user_id(30), grants: Vec::new() }.into()),
+                origin: Default::default(),
             }
             .into(),
         ),

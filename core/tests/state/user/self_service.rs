@@ -41,7 +41,15 @@ fn refused(refusal: Refusal) -> Applied {
 fn own(n: u64, command: Command) -> Command {
     let actor = Actor::Session { user: user_id(1), session: access_id(SESSION) };
     let request = request_id(1_000 + n);
-    Change { request, since: 0, actor, from: "".into(), command: Box::new(command) }.into()
+    Change {
+        request,
+        since: 0,
+        actor,
+        from: "".into(),
+        command: Box::new(command),
+        origin: Default::default(),
+    }
+    .into()
 }
 
 fn begin(method: NewMethod, replaces: &[u8]) -> Command {
@@ -761,6 +769,7 @@ fn what_a_thief_has_begun_ends_when_an_administrator_steps_in() {
             actor,
             from: "".into(),
             command: Box::new(command.clone()),
+            origin: Default::default(),
         };
         assert_eq!(replica.apply(Command::Change(change)), Applied::Done);
         let verdict = replica.verdict(tries(5, 9, 0));

@@ -2,8 +2,7 @@
 
 use axum::http::StatusCode;
 use watchword_api::{
-    self as api, DryRun, ImportRow, InvitationSpec, PhoneSpec, PinSpec, RowOutcome, UserEdit,
-    UserSpec,
+    self as api, ImportRow, InvitationSpec, PhoneSpec, PinSpec, RowOutcome, UserEdit, UserSpec,
 };
 use watchword_core::time::DAY_MS;
 use watchword_core::user::device::Contact;
@@ -32,7 +31,9 @@ pub(crate) async fn add(caller: &SoapCaller, arguments: AddUser) -> SoapResult<A
     let (row, steps) = plan(&username, &settings)?;
     let must_enrol = row.phone.is_none() || settings.mode == Mode3::PhoneApp;
     let is_invited = arguments.send_email && settings.enabled && !row.user.mail.is_empty();
-    let import = api::ImportUsers { query: DryRun::default(), body: vec![row] };
+    // The call names one user, so it may reuse the name of a deleted one.
+    let query = api::ImportQuery { dry_run: false, overwrite: true };
+    let import = api::ImportUsers { query, body: vec![row] };
     match caller.call(import).await?.pop() {
         Some(RowOutcome::Added) => {}
         Some(RowOutcome::Exists) => {

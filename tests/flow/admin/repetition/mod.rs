@@ -269,7 +269,7 @@ fn the_copy_of_an_interrupted_import_adds_the_rows_that_are_missing() {
     flow(async |at| {
         let shop = at.shop_key(&["users.edit"]).await;
         let rows = ["ann", "bob", "cleo"].map(|name| json!({ "user": { "username": name } }));
-        let import = call(&shop, "POST /import", &json!(rows).to_string());
+        let import = call(&shop, "POST /import?overwrite=true", &json!(rows).to_string());
         // The first copy leaves a row out, as one does whose entries are lost in part.
         at.user("bob").await;
         assert!(at.send_and_lose(&import).await);

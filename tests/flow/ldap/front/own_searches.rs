@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use watchword_api::{self as api, DryRun, ImportRow, UserSpec};
+use watchword_api::{self as api, ImportRow, UserSpec};
 use watchword_auth::own_directory::{BASE, GROUPS, PEOPLE};
 
 use super::{JO, PASSWORD, add_wiki, looking_up};
@@ -201,7 +201,7 @@ fn a_long_list_comes_whole_or_in_pages_or_with_an_error() {
             ImportRow { user, device: None, phone: None }
         };
         let body = (0..USERS).map(row).collect();
-        at.perform(api::ImportUsers { query: DryRun::default(), body }).await.done();
+        at.perform(api::ImportUsers { query: Default::default(), body }).await.done();
         let mut svc = looking_up(&at).await;
         assert_eq!(find(&mut svc, STAFF, "(cn=*)").await.values("member").len(), USERS);
 

@@ -97,7 +97,8 @@ fn an_update_enables_nobody_whatever_the_cell_says() {
         assert_eq!(rows(&regions), ["ann unchanged", "bob unchanged"]);
         assert!(regions.notes.concat().contains("State was ignored"), "{:?}", regions.notes);
         let gaps = desk.preview("username,disabled\nann,\nbob,no\n").await;
-        assert_eq!(rows(&gaps), ["ann unchanged", "bob unchanged"]);
+        let bob = "bob unchanged: the enabled state in the file is ignored for existing users";
+        assert_eq!(rows(&gaps), ["ann unchanged", bob]);
     });
 }
 

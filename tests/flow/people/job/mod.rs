@@ -4,6 +4,7 @@ mod bulk;
 mod equivalence;
 mod import;
 mod pages;
+mod restriction;
 
 use std::time::Duration;
 
@@ -108,6 +109,14 @@ impl Desk {
 
     async fn import(&self, file: &str, update: bool) -> JobView {
         self.run(&self.preview(file).await, update).await
+    }
+
+    /// Imports a file regardless of what was taken from its users.
+    async fn overwrite(&self, file: &str) -> JobView {
+        let table = BASE64.encode(file.as_bytes());
+        let body = ImportFile { table, overwrite: true, ..ImportFile::default() };
+        let prepared = self.at.perform_as(&self.secret, api::PrepareImport { body }).await.done();
+        self.run(&self.rested(&prepared.id).await, true).await
     }
 
     async fn undo(&self, job: &JobView) -> JobView {

@@ -206,7 +206,7 @@ fn exported_users_import_unchanged() {
         for user in names.clone() {
             at.perform(api::DeleteUser { user, query: api::Deletion { erase: true } }).await.done();
         }
-        desk.import(&file, false).await;
+        desk.overwrite(&file).await;
         assert_eq!(stored().await, before);
     });
 }

@@ -41,7 +41,7 @@ impl ScimClient {
     }
 
     /// Sends a request, and expects this status.
-    pub(super) async fn expect(&self, status: u16, route: &str, body: Value) -> Value {
+    pub(crate) async fn expect(&self, status: u16, route: &str, body: Value) -> Value {
         let answer = self.send(route, body.clone()).await;
         assert_eq!(answer.0, status, "{route} {body}: {}", answer.1);
         answer.1

@@ -41,6 +41,21 @@ fn owner_counter_drift_hash_function_and_phone_come_along() {
 }
 
 #[test]
+fn phone_that_was_revoked_here_does_not_come_along() {
+    flow(async |at| {
+        company(&at, &["eve"]).await;
+        let phone = serde_json::json!({ "number": "+491712345678", "contact": "text" });
+        let body = serde_json::from_value(phone);
+        let add = api::AddPhone { user: "eve".to_owned(), body: body.expect("a phone") };
+        at.perform(add).await.done();
+        at.revoke_first_device("eve").await;
+        let info = &["phone: '+491712345678'"];
+        import(&at, export(&[Token { kind: "sms", info, ..Token::hotp(3, "eve", 0) }])).await;
+        assert!(at.view("eve").await.devices.is_empty());
+    });
+}
+
+#[test]
 fn no_time_step_up_to_the_import_counts_although_the_file_has_no_last_step() {
     flow(async |at| {
         let vpn = company(&at, &["ann", "ben"]).await;

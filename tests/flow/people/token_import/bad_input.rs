@@ -16,7 +16,7 @@ fn one_unknown_owner_at_the_end_of_a_long_file_stops_all_of_it() {
             ImportRow { user, device: None, phone: None }
         };
         let body = names.iter().map(row).collect();
-        at.perform(api::ImportUsers { query: DryRun::default(), body }).await.done();
+        at.perform(api::ImportUsers { query: Default::default(), body }).await.done();
         let owners = names.iter().map(String::as_str).cycle().take(1_010).chain(["nobody"]);
         let tokens: Vec<_> = (0..).zip(owners).map(|(n, owner)| Token::hotp(n, owner, 0)).collect();
 

@@ -1,15 +1,19 @@
 //! Imports and bulk actions with their undo, and an intruder's changes with their revert.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use data_encoding::BASE64;
 use serde_json::json;
 use watchword_api::{self as api, JobOutcome, JobView};
+use watchword_core::State;
 use watchword_core::access::actor::Actor;
+use watchword_core::user::User;
+use watchword_core::user::name_index::FullName;
 
 use super::file::{ADMITTING_GROUP, RESTRICTING_GROUP};
-use super::{NothingToDo, ON_ACCOUNTS, account};
+use super::{NothingToDo, ON_ACCOUNTS, account, source};
 use crate::revocation::intent::{Author, Cause, Intent, Scope};
 use crate::revocation::world::{Account, INTRUDER, World, parse};
 
@@ -21,38 +25,79 @@ pub(crate) struct Job {
     intent: Intent,
 }
 
-/// Adds users, and changes none.
+/// Adds users, and changes none. A file may be older than a deletion, so it names no deleted user.
 pub(super) async fn import(world: &mut World) -> Result<Intent> {
     let rows = [world.some_name(), world.some_name()].map(|it| format!("{it},{ADMITTING_GROUP}\n"));
     let table = BASE64.encode(format!("username,groups\n{}", rows.concat()).as_bytes());
     let job = world.perform(api::PrepareImport { body: parse(json!({ "table": table })) }).await?;
     let job = run(world, job, false).await?;
+    let before = world.judge.state();
+    let after = world.at.look(State::clone);
+    for (_, added) in after.users_after(None).filter(|(id, _)| before.user(*id).is_none()) {
+        for (id, deleted) in before.deleted_users() {
+            let is_revoked =
+                world.judge.revocations().iter().any(|it| it.cause == Cause::Deleted(id));
+            let is_same = usernames(added).is_subset(&usernames(&deleted.user));
+            ensure!(!(is_revoked && is_same), "the deleted user {} is added again", added.name);
+        }
+    }
     let intent = account::newcomers(world);
-    Ok(remember(world, &job, intent))
+    let author = Author::Import(world.next_number());
+    Ok(remember(world, &job, author, intent))
 }
 
-/// A file takes one name out of all groups. That names only the account with this whole name, or one without
-/// a domain whose email address has this domain.
+/// A file replaces the groups of the account with one username. It never means a mere email address.
 pub(super) async fn update(world: &mut World) -> Result<Intent> {
     let name = world.some_name();
-    let table = BASE64.encode(format!("username,groups\n{name},\n").as_bytes());
+    let groups = world.pick(&["", ADMITTING_GROUP, RESTRICTING_GROUP])?;
+    let table = BASE64.encode(format!("username,groups\n{name},{groups}\n").as_bytes());
     let body = parse(json!({ "table": table, "update_only": true }));
     let job = world.perform(api::PrepareImport { body }).await?;
     let job = run(world, job, true).await?;
-    let state = world.judge.state();
-    let is_named = |own: String| own == name || !name.contains('@') && own.starts_with(&name);
     let mut intent = Intent::default();
-    for (id, user) in state.users_after(None).filter(|_| job.counts.changed > 0) {
-        let names = user.names.iter().map(ToString::to_string);
-        let has_changed = world.at.look(|now| now.user(id) != state.user(id));
-        let has_domain = user.names.iter().any(|name| *name.bare() == user.name);
-        let by_mail = user.profile.mail.split_once('@').filter(|_| !has_domain);
-        let by_mail = by_mail.map(|(_, domain)| format!("{}@{domain}", user.name));
-        if has_changed && names.chain([user.name.to_string()]).chain(by_mail).any(is_named) {
-            intent = account::left(id, ADMITTING_GROUP).and(account::left(id, RESTRICTING_GROUP));
+    for (id, user) in world.judge.state().users_after(None) {
+        let has_changed = world.at.look(|now| now.user(id) != Some(user));
+        if !has_changed || !is_named(user, &name) {
+            continue;
+        }
+        // An account that was unlinked has the groups of its source as its own.
+        intent = intent.and(source::may_lose_groups(id));
+        for group in [ADMITTING_GROUP, RESTRICTING_GROUP] {
+            match (user.is_in(group), group == groups) {
+                (false, true) => intent = intent.and(account::joined(id, group)),
+                (true, false) => intent = intent.and(account::left(id, group)),
+                _ => {}
+            }
         }
     }
-    Ok(remember(world, &job, intent))
+    let author = Author::Import(world.next_number());
+    Ok(remember(world, &job, author, intent.imported()))
+}
+
+/// Each name of `user` with its domain, or else the one without.
+fn usernames(user: &User) -> BTreeSet<String> {
+    let is_only_mail =
+        |name: &FullName| *name.bare() != user.name && name.to_string() == *user.profile.mail;
+    let names = user.names.iter().filter(|name| !is_only_mail(name));
+    let mut names: BTreeSet<_> = names.map(ToString::to_string).collect();
+    if user.names.iter().all(|name| *name.bare() != user.name) {
+        names.insert(user.name.to_string());
+    }
+    names
+}
+
+/// Whether `name` is a username of `user`, with or without its domain, or the account name in a domain of the
+/// user's names. An account without a domain is in that of its email address.
+fn is_named(user: &User, name: &str) -> bool {
+    let names = usernames(user);
+    let Some((account, domain)) = name.split_once('@') else {
+        return names.iter().any(|own| own.split('@').next() == Some(name));
+    };
+    let mut domains: Vec<_> = names.iter().filter_map(|own| own.split('@').nth(1)).collect();
+    if domains.is_empty() {
+        domains.extend(user.profile.mail.split('@').nth(1));
+    }
+    names.contains(name) || user.name.as_str() == account && domains.contains(&domain)
 }
 
 pub(super) async fn bulk(world: &mut World) -> Result<Intent> {
@@ -84,7 +129,8 @@ pub(super) async fn bulk(world: &mut World) -> Result<Intent> {
             _ => Intent::revoking(Cause::Deleted(id)),
         });
     }
-    Ok(remember(world, &job, intent))
+    let author = Author::Job(world.next_number());
+    Ok(remember(world, &job, author, intent))
 }
 
 pub(super) async fn undo(world: &mut World) -> Result<Intent> {
@@ -137,8 +183,7 @@ async fn wait_for(world: &World, job: JobView) -> Result<JobView> {
     }
 }
 
-fn remember(world: &mut World, job: &JobView, intent: Intent) -> Intent {
-    let author = Author::Job(world.next_number());
+fn remember(world: &mut World, job: &JobView, author: Author, intent: Intent) -> Intent {
     world.note(&format!("{author:?}"));
     let intent = intent.by(author);
     world.jobs.push(Job { id: job.id.clone(), author, intent: intent.clone() });

@@ -84,6 +84,7 @@ const OTHERS: &[Act] = acts![
     source::sync,
     job::import,
     job::update,
+    job::update,
     job::bulk,
     job::bulk,
     job::undo,

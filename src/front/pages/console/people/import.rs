@@ -33,7 +33,7 @@ pub(crate) fn routes() -> Vec<Route> {
 
 async fn import(cx: ConsoleRequest) -> PageResult {
     let hint = "CSV file, up to 250,000 rows and 32 MB. The header row must include username. Optional \
-     columns: full_name, given_name, surname, mail, groups, phone, state and attribute:NAME.";
+     columns: full_name, given_name, surname, mail, groups, phone, valid_until, state and attribute:NAME.";
     let fields = [
         Field::file("table", "File").hint(hint).required(),
         Field::country("country", "Default country", "None (all numbers include a country code)")
@@ -43,7 +43,10 @@ async fn import(cx: ConsoleRequest) -> PageResult {
     ];
     let encoding = Field::choice("encoding", "Encoding", ENCODINGS)
         .hint("Change this only if characters appear incorrectly in the preview.");
-    let fields = fields.into_iter().chain(Field::folded("Advanced options", [encoding]));
+    let overwrite = Field::check("overwrite", "Overwrite later restrictions", false).hint(
+        "Adds deleted users again, and gives back groups, end dates and phones that were taken away.",
+    );
+    let fields = fields.into_iter().chain(Field::folded("Advanced options", [encoding, overwrite]));
     let mistake = check(&cx.file).err();
     let form = Form::new(&cx, "Preview import", fields).marking(mistake.as_ref()).back("people");
     let view =
@@ -52,7 +55,9 @@ async fn import(cx: ConsoleRequest) -> PageResult {
         check(&cx.file).map_err(PageError::from)?;
         let (country, encoding) = (cx.form().text("country"), cx.form().text("encoding"));
         let update_only = cx.form().has("update_only");
-        let body = ImportFile { table: BASE64.encode(&cx.file), country, encoding, update_only };
+        let overwrite = cx.form().has("overwrite");
+        let table = BASE64.encode(&cx.file);
+        let body = ImportFile { table, country, encoding, update_only, overwrite };
         let id = cx.call(PrepareImport { body }).await?.id;
         Ok(cx.visitor.redirect(&job::page_of(&id)))
     })

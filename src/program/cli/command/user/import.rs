@@ -41,6 +41,9 @@ pub(crate) struct ImportUsersArgs {
     /// Update existing users, and skip rows that match nobody. This runs as a job, which you can undo
     #[arg(long)]
     update_only: bool,
+    /// Add deleted users again; with --update-only, give back groups, end dates and phones that were taken away
+    #[arg(long)]
+    overwrite: bool,
     /// Default country for phone numbers without a country code (two-letter code)
     #[arg(long)]
     country: Option<Country>,
@@ -55,6 +58,7 @@ pub(crate) fn run(args: &ImportUsersArgs) -> Done {
         return update(args);
     }
     let (mut importer, content) = Importer::open(&args.file, args.dry_run)?;
+    importer.overwrite = args.overwrite;
     let reading = Reading { pages: args.encoding.pages(), country: args.country };
     let rows = read_rows(content, &reading);
     let mut rows =
@@ -80,6 +84,7 @@ fn update(args: &ImportUsersArgs) -> Done {
         country: args.country.map(|country| country.to_string()),
         encoding: None,
         update_only: true,
+        overwrite: args.overwrite,
     };
     let node = Connection::open(&args.node)?;
     let run = JobRun {

@@ -8,8 +8,8 @@ use std::thread;
 
 use indicatif::ProgressBar;
 use watchword_api::{
-    BATCH_ROWS_MAX, CompareUsers, Comparison, DryRun, ImportRow, ImportTokens, ImportUsers,
-    Operation, RowOutcome, TokenRow,
+    BATCH_ROWS_MAX, CompareUsers, Comparison, DryRun, ImportQuery, ImportRow, ImportTokens,
+    ImportUsers, Operation, RowOutcome, TokenRow,
 };
 use watchword_base::output::escaped;
 use watchword_base::size_limit::{Limited, MIB};
@@ -33,7 +33,7 @@ pub(crate) trait Importable: Clone {
     type Import: Operation<Answer = Vec<RowOutcome>>;
 
     /// The operation that adds these rows.
-    fn import(query: DryRun, body: Vec<Self>) -> Self::Import;
+    fn import(query: ImportQuery, body: Vec<Self>) -> Self::Import;
 
     /// The operation that compares rows with the records that exist, if the import skips those
     /// without comparing.
@@ -45,7 +45,7 @@ pub(crate) trait Importable: Clone {
 impl Importable for ImportRow {
     type Import = ImportUsers;
 
-    fn import(query: DryRun, body: Vec<Self>) -> ImportUsers {
+    fn import(query: ImportQuery, body: Vec<Self>) -> ImportUsers {
         ImportUsers { query, body }
     }
 
@@ -57,8 +57,8 @@ impl Importable for ImportRow {
 impl Importable for TokenRow {
     type Import = ImportTokens;
 
-    fn import(query: DryRun, body: Vec<Self>) -> ImportTokens {
-        ImportTokens { query, body }
+    fn import(query: ImportQuery, body: Vec<Self>) -> ImportTokens {
+        ImportTokens { query: DryRun { dry_run: query.dry_run }, body }
     }
 }
 
@@ -67,6 +67,8 @@ pub(crate) struct Importer {
     path: PathBuf,
     metadata: Option<Metadata>,
     dry_run: bool,
+    /// Whether deleted users are added again.
+    pub(crate) overwrite: bool,
     bar: ProgressBar,
     /// The columns of a table, while rows are compared with the records that exist.
     columns: Option<Vec<String>>,
@@ -120,7 +122,7 @@ impl Importer {
         let bar = progress_bar(size, BEHIND_BAR);
         let (path, input, counts) =
             (path.to_owned(), bar.wrap_read(input), ImportCounts::default());
-        Ok((Self { path, metadata, dry_run, bar, columns: None, counts }, input))
+        Ok((Self { path, metadata, dry_run, overwrite: false, bar, columns: None, counts }, input))
     }
 
     /// Sends the rows of a file that was read already, like [`Self::send`].
@@ -133,7 +135,8 @@ impl Importer {
         let bar = progress_bar(rows.len() as u64, BEHIND_BAR);
         let rows = bar.wrap_iter(rows);
         let (path, counts) = (path.to_owned(), ImportCounts::default());
-        let mut importer = Self { path, metadata: None, dry_run, bar, columns: None, counts };
+        let mut importer =
+            Self { path, metadata: None, dry_run, overwrite: false, bar, columns: None, counts };
         importer.send(rows, |_| false, node)?;
         importer.summarise()
     }
@@ -200,7 +203,8 @@ impl Importer {
             return Ok(meanwhile());
         }
         let rows = batch.iter().map(|(_, row)| row.clone()).collect();
-        let import = T::import(DryRun { dry_run: self.dry_run }, rows);
+        let import =
+            T::import(ImportQuery { dry_run: self.dry_run, overwrite: self.overwrite }, rows);
         // Only a terminal shows this: scripts expect one line that says why a command has failed.
         let warn =
             |reason: &str| self.bar.println(format!("watchword: {}; retrying", escaped(reason)));

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use watchword_api::{
-    JobCounts, JobOutcome, JobRow, JobRowFilter, JobStart, JobState, JobView, ListJobs, NoFields,
-    ShowJob, StartJob, StopJob, UndoJob,
+    JobCounts, JobField, JobOutcome, JobRow, JobRowFilter, JobStart, JobState, JobView, ListJobs,
+    NoFields, ShowJob, StartJob, StopJob, UndoJob,
 };
 
 use crate::cli::client::connection::Connection;
@@ -212,12 +212,19 @@ fn rows(job: &JobView) -> Listing {
     table
 }
 
-/// Why the row is skipped, or else which values it replaces.
+/// What the row changes about an existing user, and what it leaves out.
 fn details(row: &JobRow) -> String {
-    let changes = row.fields.iter().filter_map(|field| {
-        Some(format!("{}: {:?} (was {:?})", field.name, field.value, field.before.as_ref()?))
-    });
-    row.reason.clone().unwrap_or_else(|| Vec::from_iter(changes).join(", "))
+    let mut details = Vec::new();
+    if row.outcome != JobOutcome::Added {
+        for JobField { name, value, before } in &row.fields {
+            details.push(match before {
+                Some(before) => format!("{name}: {value:?} (was {before:?})"),
+                None => format!("{name}: {value:?} (added)"),
+            });
+        }
+    }
+    details.extend(row.reason.clone());
+    details.join(", ")
 }
 
 /// "running, 500 of 1480".

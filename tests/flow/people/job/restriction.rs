@@ -1,0 +1,198 @@
+//! An unchanged file gives back nothing that was taken from a user since.
+
+use serde_json::{Value, json};
+use watchword_api::{self as api, BulkAction, ImportRow, RowOutcome, UserSpec};
+
+use super::{Desk, exists, rows};
+use crate::harness::{Outcome as _, Scene, days, flow};
+use crate::people::scim::client::ScimClient;
+
+const FILE: &str = "username,groups,valid_until,phone\nann,vpn,2099-12-31,+49 171 2345678\n";
+
+async fn add_row(at: &Scene, username: &str, overwrite: bool) -> RowOutcome {
+    let user = UserSpec { username: username.to_owned(), ..UserSpec::default() };
+    let body = vec![ImportRow { user, device: None, phone: None }];
+    let query = api::ImportQuery { dry_run: false, overwrite };
+    at.perform(api::ImportUsers { query, body }).await.done().remove(0)
+}
+
+async fn edit(at: &Scene, name: &str, body: Value) {
+    let body = serde_json::from_value(body).expect("the API has these fields");
+    at.perform(api::EditUser { user: name.to_owned(), body }).await.done();
+}
+
+async fn delete(at: &Scene, name: &str) {
+    at.perform(api::DeleteUser { user: name.to_owned(), query: Default::default() }).await.done();
+}
+
+#[test]
+fn unchanged_file_gives_back_no_group_end_date_or_phone_unless_it_overwrites() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        desk.import(FILE, false).await;
+        desk.act(BulkAction::Leave, &["ann"]).await;
+        for date in ["2098-01-01", "2098-01-31"] {
+            edit(&at, "ann", json!({ "valid_until": date })).await;
+        }
+        at.revoke_first_device("ann").await;
+        at.restart().await;
+
+        let [row] = rows(&desk.preview(FILE).await).try_into().expect("one row");
+        for part in ["ann refused", "group \"vpn\"", "+491712345678", "end date"] {
+            assert!(row.contains(part), "{row}");
+        }
+        // The rest of a row still applies.
+        let renamed = FILE.replace("username,", "username,full_name,").replace("ann,", "ann,Ann,");
+        let counts = desk.import(&renamed, true).await.counts;
+        assert_eq!((counts.changed, counts.refused), (1, 1));
+        let ann = at.view("ann").await;
+        assert_eq!(ann.full_name, "Ann");
+        assert!(ann.groups.is_empty() && ann.devices.is_empty(), "{ann:?}");
+        assert_eq!(ann.valid_until.as_deref(), Some("2098-01-31"));
+
+        desk.overwrite(FILE).await;
+        assert_eq!(rows(&desk.preview(FILE).await), ["ann unchanged"]);
+    });
+}
+
+#[test]
+fn unchanged_file_gives_back_no_username_alias_or_email_address() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        let file = "username,mail,aliases\nann,ann@example.org,akoch\nbob,,\n";
+        desk.import(file, false).await;
+        edit(&at, "ann", json!({ "mail": "safe@example.org" })).await;
+        let body = api::NamesEdit { remove: vec!["akoch".to_owned()], ..Default::default() };
+        at.perform(api::EditNames { user: "ann".to_owned(), body }).await.done();
+        edit(&at, "bob", json!({ "username": "bob.left", "enabled": false })).await;
+
+        assert_eq!(desk.import(file, true).await.counts.refused, 2);
+        assert_eq!(at.view("ann").await.mail, "safe@example.org");
+        assert!(!exists(&at, "akoch").await && !exists(&at, "bob").await);
+    });
+}
+
+#[test]
+fn file_reopens_no_expired_account_but_an_undo_does() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        desk.import(FILE, false).await;
+        let ended = desk.import("username,valid_until\nann,2001-01-31\n", true).await;
+        assert_eq!(desk.import(FILE, true).await.counts.refused, 1);
+        assert_eq!(at.view("ann").await.valid_until.as_deref(), Some("2001-01-31"));
+        assert_eq!(rows(&desk.undo(&ended).await), ["ann changed"]);
+    });
+}
+
+#[test]
+fn row_ends_an_account_despite_a_mistake_in_another_cell() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        desk.import(FILE, false).await;
+        let file = "username,groups,disabled,valid_until\nann,VPN,yes,2098-01-31\n";
+        let counts = desk.import(file, true).await.counts;
+        assert_eq!((counts.changed, counts.refused), (1, 1));
+        let ann = at.view("ann").await;
+        assert_eq!(ann.state, api::UserState::Disabled);
+        assert_eq!(ann.valid_until.as_deref(), Some("2098-01-31"));
+    });
+}
+
+#[test]
+fn file_undoes_no_removal_by_a_source_and_names_nobody_by_an_email_address() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        let client = ScimClient::connect(&at, "idp").await;
+        let user = json!({ "userName": "ned", "emails": [{ "value": "boss@example.org" }] });
+        let ned = client.add("/Users", user).await;
+        let group = json!({ "displayName": "vpn", "members": [{ "value": ned }] });
+        let vpn = client.add("/Groups", group).await;
+        assert_eq!(at.view("ned").await.groups, ["vpn"]);
+        client
+            .expect(
+                200,
+                &format!("PUT /Groups/{vpn}"),
+                json!({ "displayName": "vpn", "members": [] }),
+            )
+            .await;
+
+        let job = desk.import("username,groups\nned,vpn\nboss@example.org,board\n", true).await;
+        assert_eq!(job.counts.refused, 2, "{:?}", rows(&job));
+        assert!(at.view("ned").await.groups.is_empty());
+    });
+}
+
+#[test]
+fn file_revises_what_an_import_or_its_undo_has_taken() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        at.groups(&["vpn"]).await;
+        let added = desk.import(FILE, false).await;
+        desk.undo(&added).await;
+        desk.import("username,groups,valid_until\nann,,2098-01-31\n", false).await;
+        let updated = desk.import(FILE, true).await;
+        desk.undo(&updated).await;
+        desk.import(FILE, true).await;
+        desk.overwrite("username,groups,valid_until\nann,,2098-01-31\n").await;
+        desk.import(FILE, true).await;
+        assert_eq!(rows(&desk.preview(FILE).await), ["ann unchanged"]);
+    });
+}
+
+#[test]
+fn phone_revoked_after_the_preview_stays_revoked() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        desk.import("username,groups,valid_until\nann,vpn,2099-12-31\n", false).await;
+        let preview = desk.preview(FILE).await;
+        desk.import(FILE, true).await;
+        at.revoke_first_device("ann").await;
+        assert_eq!(desk.run(&preview, true).await.counts.refused, 1);
+        assert!(at.view("ann").await.devices.is_empty());
+    });
+}
+
+#[test]
+fn file_adds_no_deleted_user_again_even_after_the_record_is_gone() {
+    flow(async |at| {
+        at.begin_time_lapse().await;
+        for name in ["ann", "bob@plant.example"] {
+            assert_eq!(add_row(&at, name, false).await, RowOutcome::Added);
+            delete(&at, name).await;
+        }
+        for _ in 0..35 {
+            at.skip(days(1)).await;
+        }
+        at.lengthen_log(1).await;
+        assert_eq!(at.look(|state| state.restorable_users().count()), 0);
+        for name in ["ann", "ANN", "ann@plant.example", "bob", "PLANT\\bob", "bob@plant.example"] {
+            assert!(matches!(add_row(&at, name, false).await, RowOutcome::Refused(_)), "{name}");
+        }
+        assert_eq!(add_row(&at, "bob@partner.example", false).await, RowOutcome::Added);
+
+        let desk = Desk::owner(&at).await;
+        assert_eq!(desk.preview(FILE).await.counts.refused, 1);
+        assert!(!exists(&at, "ann").await);
+        assert_eq!(add_row(&at, "ann", true).await, RowOutcome::Added);
+    });
+}
+
+#[test]
+fn linking_gives_back_no_revoked_phone_but_a_new_number() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        desk.import("username,phone\nann,+49 171 2345678\n", false).await;
+        at.revoke_first_device("ann").await;
+        let client = ScimClient::connect(&at, "idp").await;
+        let rule = api::RuleSpec { phones: vec!["mobile".to_owned()], ..Default::default() };
+        let body = api::SourceEdit { rules: Some(vec![rule]), ..Default::default() };
+        at.perform(api::EditSource { name: "idp".to_owned(), body }).await.done();
+        let ann = |number| json!({ "userName": "ann", "phoneNumbers": [{ "type": "mobile", "value": number }] });
+        let id = client.add("/Users", ann("+491712345678")).await;
+        assert!(at.view("ann").await.devices.is_empty());
+        for number in ["+491712345679", "+491712345670", "+491712345679"] {
+            client.expect(200, &format!("PUT /Users/{id}"), ann(number)).await;
+            assert_eq!(at.view("ann").await.devices[0].number.as_deref(), Some(number));
+        }
+    });
+}
