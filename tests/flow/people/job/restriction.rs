@@ -123,6 +123,18 @@ fn file_undoes_no_removal_by_a_source_and_names_nobody_by_an_email_address() {
 }
 
 #[test]
+fn undo_keeps_a_repeated_removal_from_a_group() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        desk.import(FILE, false).await;
+        let first = desk.act(BulkAction::Leave, &["ann"]).await;
+        desk.act(BulkAction::Leave, &["ann"]).await;
+        assert_eq!(desk.undo(&first).await.counts.refused, 1);
+        assert!(at.view("ann").await.groups.is_empty());
+    });
+}
+
+#[test]
 fn file_revises_what_an_import_or_its_undo_has_taken() {
     flow(async |at| {
         let desk = Desk::owner(&at).await;

@@ -63,6 +63,33 @@ fn fifty_scim_leavers_are_refused_at_once_and_return_with_their_tokens_groups_an
 }
 
 #[test]
+fn leaver_who_is_also_disabled_here_stays_disabled() {
+    flow(async |at| {
+        let client = ScimClient::connect(&at, "idp").await;
+        let id = enrolled(&client, UUID).await;
+        client.set_active(&id, false).await;
+        at.edit_user("jo", |it| it.enabled = Some(false)).await.done();
+        client.set_active(&id, true).await;
+        assert_eq!(standing(&at).await, (UserState::Disabled, 1));
+    });
+}
+
+#[test]
+fn leaver_with_only_an_exemption_needs_a_confirmation_to_return() {
+    flow(async |at| {
+        at.client("vpn").await;
+        let client = ScimClient::connect(&at, "idp").await;
+        let id = client.add("/Users", jo("jo")).await;
+        let exemption = json!({ "application": "vpn", "until": "never", "reason": "kiosk" });
+        let body = serde_json::from_value(exemption).expect("an exemption");
+        at.perform(api::ExemptUser { user: "jo".to_owned(), body }).await.done();
+        client.set_active(&id, false).await;
+        client.set_active(&id, true).await;
+        assert_eq!(at.view("jo").await.state, UserState::Disabled);
+    });
+}
+
+#[test]
 fn clearing_active_brings_no_leaver_back() {
     flow(async |at| {
         let client = ScimClient::connect(&at, "idp").await;
