@@ -37,7 +37,12 @@ pub(super) async fn import(world: &mut World) -> Result<Intent> {
         for (id, deleted) in before.deleted_users() {
             let is_revoked =
                 world.judge.revocations().iter().any(|it| it.cause == Cause::Deleted(id));
-            let is_same = usernames(added).is_subset(&usernames(&deleted.user));
+            let mut former = usernames(&deleted.user);
+            // Beside another username, this is only the address that a source has sent.
+            if former.len() > 1 {
+                former.remove(&*deleted.user.profile.mail);
+            }
+            let is_same = usernames(added).is_subset(&former);
             ensure!(!(is_revoked && is_same), "the deleted user {} is added again", added.name);
         }
     }
