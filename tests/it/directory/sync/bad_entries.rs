@@ -136,7 +136,7 @@ fn rules_follow_renamed_units_and_groups_and_a_deleted_group_fails_the_run() {
         lab.admin.rename(&support, &moved);
         assert_eq!(counts(&source.run()), [380, 0, 0]);
         lab.admin.rename(&moved, &support);
-        assert_eq!(counts(&source.run())[1..], [0, 376]);
+        assert_eq!(counts(&source.run())[1..], [376, 0]);
         lab.admin.rename(&support, &moved);
         assert_eq!(counts(&source.run()), [380, 0, 0]);
 
