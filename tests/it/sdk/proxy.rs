@@ -108,6 +108,7 @@ fn versions_survive_compression(proxy: &Proxy, key: &str) {
 
 /// Nobody answers on any phone, for longer than the proxy waits.
 fn nothing_waits_too_long(node: &Node, certificates: &Certificates, proxy: &Proxy, key: &str) {
+    node.cli(&["settings", "set", "invitation.needs_password", "0"]).done();
     let [idle, _, bos_phone, _] =
         ["jo", "mo", "bo", "al"].map(|user| Phone::new(node, certificates, user, user));
     node.add_client("vpn", "127.0.0.1", &[]);

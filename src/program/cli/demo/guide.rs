@@ -58,7 +58,7 @@ impl Guide<'_> {
              \x20 Username  {name}\n\
              \x20 Password  {password}\n\
              \x20 Passcode  oathtool --totp -b {key}   # or use an authenticator app\n\n\
-             Enrol in the portal as {new}: password {new_password}, invitation code {invitation}\n\n\
+             Enrol in the portal as {new}: password {new_password}, invitation code {invitation}\n\
              All users, secrets and examples (RADIUS, LDAP, push, SMS, voice, {experiments}):\n\
              \x20 {file}\n\n\
              SMS and voice calls appear below. Ctrl-C stops the demo."
