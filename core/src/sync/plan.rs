@@ -19,8 +19,7 @@ use crate::limits::{
 };
 use crate::mutant::Mutant;
 use crate::state::State;
-use crate::user::device::Phone;
-use crate::user::device::PhoneOrigin;
+use crate::user::device::{Phone, PhoneOrigin};
 use crate::user::{Method, Profile, User, UserEntry};
 
 /// What a report does.
