@@ -2,15 +2,16 @@
 
 use std::sync::Arc;
 
+use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::client::{
     ClientCertificate, ClientPolicy, FirstFactor, Pace, RadsecClient, Requirement,
 };
 use watchword_core::command::{
-    AddKey, AddUser, AdmitNode, AdvanceMeasuredTime, Checkpoint, ClientFields, CreateToken,
-    Decision, EnableFeature, Finding, FirstProof, Found, LoginClaim, NewDevice, NewPassword,
-    NewPin, Proof, PutClient, PutDictionary, PutDirectory, PutProvider, RadiusFields,
-    ResealedSecret, UnblockUser, UseKey,
+    AddKey, AddUser, AdmitNode, AdvanceMeasuredTime, Change, ChangeOrigin, Checkpoint,
+    ClientFields, CreateToken, Decision, EnableFeature, Finding, FirstProof, Found, LoginClaim,
+    NewDevice, NewPassword, NewPin, Proof, PutClient, PutDictionary, PutDirectory, PutProvider,
+    RadiusFields, ResealedSecret, UnblockUser, UseKey,
 };
 use watchword_core::data_key::Secret;
 use watchword_core::directory::{
@@ -51,6 +52,19 @@ pub(crate) fn client_id(n: u8) -> ClientId {
 
 pub(crate) fn directory_id(n: u8) -> DirectoryId {
     DirectoryId([n; 16])
+}
+
+/// The `command` in the envelope of `actor`, by the request with this number.
+pub(crate) fn change_by(actor: Actor, request: u64, command: Command) -> Command {
+    let change = Change {
+        request: request_id(request),
+        since: 0,
+        actor,
+        from: "".into(),
+        command: Box::new(command),
+        origin: ChangeOrigin::Manual,
+    };
+    change.into()
 }
 
 pub(crate) fn request_id(n: u64) -> RequestId {

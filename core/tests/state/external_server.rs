@@ -1,7 +1,7 @@
 //! What the state takes and records about webhooks and mail servers, at each feature level.
 
 use watchword_core::access::actor::Actor;
-use watchword_core::command::{AddProvider, Change, ChangeSettings};
+use watchword_core::command::{AddProvider, ChangeSettings};
 use watchword_core::directory::Trust;
 use watchword_core::history::record::Record;
 use watchword_core::provider::{Body, Gateway};
@@ -17,16 +17,8 @@ fn set_webhook(url: &str) -> Command {
 
 /// Makes a change, and returns its records as text.
 fn recorded(replica: &mut Replica, command: Command) -> String {
-    let (request, actor) = (request_id(replica.index()), Actor::Node(1));
-    let change = Change {
-        request,
-        since: 0,
-        actor,
-        from: "".into(),
-        command: Box::new(command),
-        origin: Default::default(),
-    };
-    assert_eq!(replica.apply(change.into()), Applied::Done);
+    let change = change_by(Actor::Node(1), replica.index(), command);
+    assert_eq!(replica.apply(change), Applied::Done);
     let records = replica.state.take_records();
     let records = records.iter().map(|record| Record::decode(&record.bytes).expect("a record"));
     format!("{:?}", records.collect::<Vec<_>>())

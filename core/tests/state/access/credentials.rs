@@ -7,8 +7,8 @@ use watchword_core::client::{
     CONSOLE, CONSOLE_NAME, ClientPolicy, FirstFactor, RememberRule, Scope, SecondFactor,
 };
 use watchword_core::command::{
-    AddClient, AddKey, Change, ChangeUser, ClientFields, EditClient, EndAccess, EndSessions,
-    Finding, FirstProof, GrantRoles, LoginClaim, NewPassword, OpenSession, PutClient, RemoveClient,
+    AddClient, AddKey, ChangeUser, ClientFields, EditClient, EndAccess, EndSessions, Finding,
+    FirstProof, GrantRoles, LoginClaim, NewPassword, OpenSession, PutClient, RemoveClient,
     UserChange,
 };
 use watchword_core::login::attempt::{Asker, Verdict};
@@ -17,19 +17,6 @@ use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, Refusal};
 
 use crate::common::*;
-
-fn by(actor: Actor, request: u64, command: Command) -> Command {
-    let request = request_id(request);
-    Change {
-        request,
-        since: 0,
-        actor,
-        from: "".into(),
-        command: Box::new(command),
-        origin: Default::default(),
-    }
-    .into()
-}
 
 fn refused(refusal: Refusal) -> Applied {
     Applied::Refused(refusal)
@@ -50,20 +37,20 @@ fn program() -> Actor {
 #[test]
 fn a_key_allows_what_it_was_made_for_until_it_ends() {
     let mut replica = with_key(vec![Permission::EditUsers]);
-    assert_eq!(replica.apply(by(program(), 1, new_user(7, "eve", vec![]))), Applied::Done);
-    let remove = by(program(), 2, RemoveClient { client: client_id(41) }.into());
+    assert_eq!(replica.apply(change_by(program(), 1, new_user(7, "eve", vec![]))), Applied::Done);
+    let remove = change_by(program(), 2, RemoveClient { client: client_id(41) }.into());
     let missing = refused(Refusal::NotPermitted(Permission::EditClients));
     assert_eq!(replica.apply(remove), missing);
     assert_eq!(replica.apply(EndAccess { access: access_id(42) }.into()), Applied::Done);
-    let add = by(program(), 3, new_user(8, "kim", vec![]));
+    let add = change_by(program(), 3, new_user(8, "kim", vec![]));
     assert_eq!(replica.apply(add), refused(Refusal::AccessUnknown));
     // A key that has an end counts until then.
     let key = new_key(42, 41, vec![Permission::EditUsers]);
     let key = AddKey { digest: [43; 32], for_ms: Some(60_000), ..key };
     assert_eq!(replica.apply(Command::AddKey(key)), Applied::Done);
-    assert_eq!(replica.apply(by(program(), 4, new_user(8, "kim", vec![]))), Applied::Done);
+    assert_eq!(replica.apply(change_by(program(), 4, new_user(8, "kim", vec![]))), Applied::Done);
     replica.now += 60_000;
-    let add = by(program(), 5, new_user(9, "lee", vec![]));
+    let add = change_by(program(), 5, new_user(9, "lee", vec![]));
     assert_eq!(replica.apply(add), refused(Refusal::AccessUnknown));
 }
 
@@ -72,9 +59,9 @@ fn nobody_makes_a_key_for_what_they_may_not_do() {
     let mut replica = with_key(vec![Permission::EditClients]);
     let greedy = Command::AddKey(new_key(43, 41, vec![Permission::BackUp]));
     let missing = refused(Refusal::NotPermitted(Permission::BackUp));
-    assert_eq!(replica.apply(by(program(), 1, greedy)), missing);
+    assert_eq!(replica.apply(change_by(program(), 1, greedy)), missing);
     let modest = Command::AddKey(new_key(43, 41, vec![Permission::SeeClients]));
-    assert_eq!(replica.apply(by(program(), 2, modest)), Applied::Done);
+    assert_eq!(replica.apply(change_by(program(), 2, modest)), Applied::Done);
     // The keys go with the program.
     assert_eq!(replica.apply(RemoveClient { client: client_id(41) }.into()), Applied::Done);
     assert_eq!(replica.state.accesses().iter().count(), 0);
@@ -111,13 +98,13 @@ fn a_session_needs_a_login_and_ends_with_its_user() {
     let grant = GrantRoles { user: user_id(1), grants: vec![role] }.into();
     assert_eq!(replica.apply(grant), Applied::Done);
     let alice = || Actor::Session { user: user_id(1), session: access_id(50) };
-    assert_eq!(replica.apply(by(alice(), 1, new_user(7, "eve", vec![]))), Applied::Done);
+    assert_eq!(replica.apply(change_by(alice(), 1, new_user(7, "eve", vec![]))), Applied::Done);
     // Somebody else's session is none of hers.
     let other = Actor::Session { user: user_id(7), session: access_id(50) };
-    let add = by(other, 2, new_user(8, "kim", vec![]));
+    let add = change_by(other, 2, new_user(8, "kim", vec![]));
     assert_eq!(replica.apply(add), refused(Refusal::AccessUnknown));
     assert_eq!(replica.apply(EndSessions { user: user_id(1) }.into()), Applied::Done);
-    let add = by(alice(), 3, new_user(8, "kim", vec![]));
+    let add = change_by(alice(), 3, new_user(8, "kim", vec![]));
     assert_eq!(replica.apply(add), refused(Refusal::AccessUnknown));
     assert_eq!(replica.apply(session(52, attempt)), refused(Refusal::SignInUnknown));
     let end = EndAccess { access: access_id(50) }.into();
@@ -163,12 +150,15 @@ fn only_who_may_change_administrators_decides_how_they_sign_in() {
         [EditClient(put()).into(), RemoveClient { client: CONSOLE }.into(), AddClient(put()).into()]
     };
     for (request, change) in (1..).zip(changes()) {
-        assert_eq!(replica.apply(by(alice(), request, change)), missing);
+        assert_eq!(replica.apply(change_by(alice(), request, change)), missing);
     }
-    assert_eq!(replica.apply(by(alice(), 4, AddClient(put_program(41)).into())), Applied::Done);
+    assert_eq!(
+        replica.apply(change_by(alice(), 4, AddClient(put_program(41)).into())),
+        Applied::Done
+    );
     assert_eq!(replica.apply(grant("owner")), Applied::Done);
     for (request, change) in (5..).zip(changes()) {
-        assert_eq!(replica.apply(by(alice(), request, change)), Applied::Done);
+        assert_eq!(replica.apply(change_by(alice(), request, change)), Applied::Done);
     }
 }
 

@@ -3,8 +3,8 @@
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::command::{
-    AddClient, Change, ChangeUser, DeleteUser, Finding, GrantBypass, NewPassword, PutRole,
-    RemoveRole, UserChange,
+    AddClient, ChangeUser, DeleteUser, Finding, GrantBypass, NewPassword, PutRole, RemoveRole,
+    UserChange,
 };
 use watchword_core::history::record::{Event, Record};
 use watchword_core::id::UserId;
@@ -17,16 +17,7 @@ use crate::change::refuses;
 use crate::common::*;
 
 fn by(actor: &Actor, request: u64, command: Command) -> Command {
-    let (request, actor) = (request_id(request), actor.clone());
-    Change {
-        request,
-        since: 0,
-        actor,
-        from: "".into(),
-        command: Box::new(command),
-        origin: Default::default(),
-    }
-    .into()
+    change_by(actor.clone(), request, command)
 }
 
 fn administrator(user: UserId) -> Actor {

@@ -40,16 +40,7 @@ fn refused(refusal: Refusal) -> Applied {
 /// Alice's own change, by request `n`.
 fn own(n: u64, command: Command) -> Command {
     let actor = Actor::Session { user: user_id(1), session: access_id(SESSION) };
-    let request = request_id(1_000 + n);
-    Change {
-        request,
-        since: 0,
-        actor,
-        from: "".into(),
-        command: Box::new(command),
-        origin: Default::default(),
-    }
-    .into()
+    change_by(actor, 1_000 + n, command)
 }
 
 fn begin(method: NewMethod, replaces: &[u8]) -> Command {
