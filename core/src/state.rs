@@ -77,6 +77,7 @@ use crate::user::naming::application::ApplicationNames;
 use crate::user::notice::Notices;
 use crate::user::recovery::{AccessPass, HelpCall};
 use crate::user::restriction::Restrictions;
+use crate::user::unconfirmed::Unconfirmed;
 use crate::user::{User, UserEntry};
 use crate::web::{EntraLinks, SigningKey};
 
@@ -99,6 +100,7 @@ pub struct State {
     pub(crate) barred_imports: OrdMap<Fingerprint, UsedUp>,
     pub(crate) fingerprints: Fingerprints,
     pub(crate) restrictions: Restrictions,
+    pub(crate) unconfirmed: OrdMap<UserId, Arc<[Unconfirmed]>>,
     pub(crate) clients: OrdMap<ClientId, Arc<Client>>,
     pub(crate) client_index: ClientIndex,
     /// Log index of the last change of any client. Readers update their tables of clients when it
@@ -198,6 +200,7 @@ impl Default for State {
             barred_imports: OrdMap::default(),
             fingerprints: Fingerprints::default(),
             restrictions: Restrictions::default(),
+            unconfirmed: OrdMap::default(),
             clients: OrdMap::default(),
             client_index: ClientIndex::default(),
             clients_revision: 0,

@@ -137,6 +137,7 @@ impl State {
             next_expiry: _,
             user_exemptions: _,
             restrictions: _,
+            unconfirmed: _,
 
             respelled: _,
             serials: _,

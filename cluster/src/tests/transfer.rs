@@ -138,6 +138,7 @@ pub(super) fn recorded_user(number: u64) -> Command {
         from: "".into(),
         command: Box::new(AddUser { profile, ..user }.into()),
         origin: Default::default(),
+        file: None,
     }
     .into()
 }

@@ -19,6 +19,7 @@ use crate::revert::{RecordKey, Traced, Tracer};
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::user::notice::{NoticeAuthor, NoticeKind};
+use crate::user::unconfirmed::FileDigest;
 
 /// Makes a change for somebody, once.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,6 +36,8 @@ pub struct Change {
     pub command: Box<Command>,
     /// Whether it comes from a file.
     pub origin: ChangeOrigin,
+    /// That file, if the change updates a user.
+    pub file: Option<FileDigest>,
 }
 
 /// Whether a change comes from a file of users. If so, it is no restriction that later files must keep.
@@ -147,6 +150,8 @@ impl Change {
         let unverified =
             subject.user.filter(|user| !is_own && state.must_verify(actor, *user, at.now));
         let unverified = unverified.map(|user| (user, state.clone()));
+        let user_edit = user_edit(command);
+        let edited_user = user_edit.and_then(|edit| state.user(edit.user)).cloned();
         let applied = command.apply(state, Moment { issuer, ..at });
         if applied != Applied::Done {
             return Ok(applied);
@@ -215,7 +220,9 @@ impl Change {
             let after = Some(record.to_string().into());
             changes.push(FieldChange { field: "reverts".into(), before: None, after });
         }
-        let user_edit = user_edit(command);
+        if let Some((edit, old)) = user_edit.zip(edited_user) {
+            state.note_unconfirmed(edit, &old, self.file);
+        }
         if let Some(group) = user_edit.and_then(|edit| edit.change.confirmed_group.as_deref()) {
             let field = UserChange::CONFIRMED_GROUP_FIELD.into();
             changes.push(FieldChange { field, before: None, after: Some(group.into()) });

@@ -127,7 +127,7 @@ parts! { |state, side|
     6.. => state.fingerprints.api_keys, state.fingerprints.replaced;
     6.. => state.transactions.records, state.transactions.revision;
     6.. => state.accesses.owners;
-    6.. => state.restrictions.users, state.restrictions.former_names;
+    6.. => state.restrictions.users, state.restrictions.former_names, state.unconfirmed;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
@@ -140,6 +140,7 @@ const _: fn(State) = |state| {
         barred_imports: _,
         fingerprints: _,
         restrictions: _,
+        unconfirmed: _,
         clients: _,
         clients_revision: _,
         policies: _,

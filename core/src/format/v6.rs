@@ -29,8 +29,10 @@ use crate::time::Timestamp;
 use crate::user::User;
 use crate::user::activation::Activation;
 use crate::user::first_method::InvitationRequests;
+use crate::user::former_name::FormerOwner;
 use crate::user::import::UsedUp;
 use crate::user::restriction::UserRestrictions;
+use crate::user::unconfirmed::{FileDigest, Narrowing, Unconfirmed};
 
 additions! { V6:
     enum Command {
@@ -70,6 +72,7 @@ additions! { V6:
 
     struct Change {
         origin: ChangeOrigin,
+        file: Option<FileDigest>,
     }
 
     struct UserChange {
@@ -178,6 +181,25 @@ layouts! { V6:
         added_to: Vec<GroupId>,
         ends_by: Option<Timestamp>,
         former_contacts: Vec<[u8; 16]>,
+    }
+
+    struct FormerOwner {
+        user: Option<UserId>,
+        phones: Vec<[u8; 16]>,
+        former_contacts: Vec<[u8; 16]>,
+    }
+
+    struct FileDigest([u8; 16])
+
+    enum Narrowing {
+        0 => Disabled,
+        1 => EndDate,
+        2 => Membership(GroupId),
+    }
+
+    struct Unconfirmed {
+        narrowing: Narrowing,
+        file: Option<FileDigest>,
     }
 
     struct InvitationRequests {

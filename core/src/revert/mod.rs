@@ -173,6 +173,8 @@ pub enum UserPart {
     Block,
     /// The bypass.
     Bypass,
+    /// The end date.
+    EndDate,
     /// One exemption.
     Exemption(ExemptionScope),
     /// The hold against deletion.
@@ -200,6 +202,7 @@ impl Slot {
             user_field::HOLD => UserPart::Hold,
             user_field::METHODS => UserPart::Method(Format::decode(self.item.as_deref()?)?),
             user_field::ENABLED => UserPart::Status,
+            user_field::END_DATE => UserPart::EndDate,
             _ => return None,
         };
         Some((user, part))

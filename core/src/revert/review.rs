@@ -494,6 +494,7 @@ fn try_revert(
         from: SmolStr::default(),
         command: Box::new(command.clone().into()),
         origin: ChangeOrigin::Manual,
+        file: None,
     };
     let entry = Entry { time: state.time, command: change.into() };
     if let Applied::Refused(refusal) = state.apply(u64::MAX, &entry) {

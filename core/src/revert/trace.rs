@@ -101,8 +101,8 @@ impl Tracer {
     }
 }
 
-/// Disabling a disabled user, or confirming a group, changes nothing. It is a decision all the same, and no
-/// revert may override it. So it is traced as an edit that keeps its value.
+/// Disabling a disabled user, setting the same end date or confirming a group changes nothing. It is a decision
+/// all the same, and no revert may override it. So it is traced as an edit that keeps its value.
 fn decisions(state: &State, edit: &ChangeUser) -> Vec<Edit> {
     let format = state.format();
     let keeping = |field: &'static str, item: Option<Arc<[u8]>>, value: Option<Arc<[u8]>>| Edit {
@@ -114,6 +114,9 @@ fn decisions(state: &State, edit: &ChangeUser) -> Vec<Edit> {
     let mut decisions = Vec::new();
     if edit.change.enabled == Some(false) {
         decisions.push(keeping(user_field::ENABLED, None, Some(format.encode(&false).into())));
+    }
+    if let Some(end @ Some(_)) = edit.change.valid_until {
+        decisions.push(keeping(user_field::END_DATE, None, Some(format.encode(&end).into())));
     }
     if let Some(group) = &edit.change.confirmed_group {
         let item = format.encode(&group_id(state, group)).into();

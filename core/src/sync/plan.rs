@@ -19,7 +19,7 @@ use crate::limits::{
 };
 use crate::mutant::Mutant;
 use crate::state::State;
-use crate::user::device::{Phone, PhoneOrigin};
+use crate::user::device::PhoneOrigin;
 use crate::user::{Method, Profile, User, UserEntry};
 
 /// What a report does.
@@ -358,9 +358,10 @@ impl State {
         let phones = match (person.phones.as_deref().filter(|_| is_active), administrator) {
             (Some(wanted), None) => {
                 // A revoked number counts as given, so it is not added.
-                let is_revoked =
-                    |phone: &&Phone| id.is_some_and(|id| self.has_lost_contact(id, &phone.number));
-                let revoked = wanted.iter().filter(is_revoked);
+                let revoked = wanted.iter().filter(|phone| {
+                    !link.phones.contains(phone)
+                        && self.is_revoked_number(id, &names.shown, &names.all, &phone.number)
+                });
                 let given: Vec<_> = link.phones.iter().chain(revoked).cloned().collect();
                 Some(self.plan_phones(user, &given, wanted))
             }

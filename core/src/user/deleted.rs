@@ -181,6 +181,7 @@ impl State {
         self.totals.last_sign_ins.remove(&id);
         self.annotations.remove(&id);
         self.restrictions.users.remove(&id);
+        self.unconfirmed.remove(&id);
         for device in entry.user.devices.iter() {
             if self.deleted.devices.remove(device).is_some() {
                 self.forget_use_of(*device);

@@ -18,6 +18,7 @@ impl State {
         self.receipts.erase(id);
         self.history.erase(id);
         self.forget_application_names(id);
+        self.forget_former_owner(id);
         if !self.rules().expires_all_copies {
             return;
         }

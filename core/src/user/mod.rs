@@ -13,6 +13,7 @@ pub mod device_ids;
 pub mod enrolment;
 mod erasure;
 pub mod first_method;
+pub(crate) mod former_name;
 pub mod import;
 pub mod method_kind;
 pub mod name;
@@ -25,6 +26,7 @@ pub mod reminder;
 pub(crate) mod restriction;
 pub mod self_service;
 pub mod strength;
+pub mod unconfirmed;
 
 use std::sync::{Arc, LazyLock};
 

@@ -4,13 +4,12 @@
 //! decisions, whether an administrator, the user or a source has made them. An import's own changes are not among
 //! them, because the next file may revise these.
 
-use std::ops::Bound::Included;
 use std::sync::Arc;
-
-use smol_str::SmolStr;
 
 use super::User;
 use super::device::{Device, Kind};
+use super::former_name::FormerNames;
+use super::name::UserName;
 use super::name_index::FullName;
 use super::naming::application::{NameDigest, digest};
 use crate::command::{AddDevice, ChangeUser, Command, Refusal};
@@ -24,8 +23,7 @@ use crate::time::Timestamp;
 #[derive(Clone, Default)]
 pub(crate) struct Restrictions {
     pub(crate) users: OrdMap<UserId, Arc<UserRestrictions>>,
-    /// The names that users have lost, each with its domain. They outlast the users' records.
-    pub(crate) former_names: OrdMap<(NameDigest, SmolStr), ()>,
+    pub(crate) former_names: FormerNames,
 }
 
 /// The latest decisions about one user.
@@ -33,7 +31,7 @@ pub(crate) struct Restrictions {
 pub(crate) struct UserRestrictions {
     pub(crate) removed_from: Vec<GroupId>,
     pub(crate) added_to: Vec<GroupId>,
-    /// The end date, once it has been brought forward.
+    /// The end date, once it has been brought forward or set again.
     pub(crate) ends_by: Option<Timestamp>,
     /// The digests of revoked phone numbers and of replaced email addresses.
     pub(crate) former_contacts: Vec<NameDigest>,
@@ -45,16 +43,10 @@ impl State {
     /// # Errors
     /// When a user has lost it.
     pub fn check_imported_name(&self, name: &FullName) -> Result<(), Refusal> {
-        let first = (digest(name.user.as_str()), SmolStr::default());
-        for ((user, domain), ()) in self.restrictions.former_names.range_from(Included(&first)) {
-            if *user != first.0 {
-                break;
-            }
-            if name.may_be(&FullName { user: name.user.clone(), domain: domain.clone() }) {
-                return restricted(&format!("reuse the deleted or changed name {name}"));
-            }
+        if self.former_owners(name).is_empty() {
+            return Ok(());
         }
-        Ok(())
+        restricted(&format!("reuse the deleted or changed name {name}"))
     }
 
     /// Checks that an import may add a user to `group`.
@@ -88,28 +80,64 @@ impl State {
     pub fn check_imported_end(&self, user: UserId, end: Option<Timestamp>) -> Result<(), Refusal> {
         let ends_by = self.restrictions.users.get(&user).and_then(|known| known.ends_by);
         if is_earlier(ends_by, end) {
-            return restricted("extend an end date that was brought forward");
+            return restricted("extend an end date that an administrator has set");
         }
         Ok(())
     }
 
-    /// Checks that an import may give a user this phone number or email address.
+    /// Checks that an import may give a user this email address.
     ///
     /// # Errors
     /// When the user has lost it.
-    pub fn check_imported_contact(&self, user: UserId, contact: &str) -> Result<(), Refusal> {
+    pub fn check_imported_mail(&self, user: UserId, mail: &str) -> Result<(), Refusal> {
+        self.check_not_lost(user, mail)
+    }
+
+    /// Checks that an import may give a user a phone with this `number`.
+    ///
+    /// # Errors
+    /// When the user has lost it, or the file may mean an earlier user with the same name.
+    pub fn check_imported_phone(&self, user: UserId, number: &str) -> Result<(), Refusal> {
+        self.check_not_lost(user, number)?;
+        let Some(record) = self.user(user) else { return Ok(()) };
+        let predecessors = self.predecessors(Some(user), &record.name, &record.names);
+        if predecessors.iter().any(|owner| owner.may_have_had(&contact_digest(number))) {
+            return restricted(&format!(
+                "add {number}, which may belong to an earlier user with this name"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Whether `device` is a phone that no import may give to `user`.
+    pub fn is_barred_phone(&self, user: UserId, device: &Kind) -> bool {
+        let Kind::Phone(phone) = device else { return false };
+        self.check_imported_phone(user, &phone.number).is_err()
+    }
+
+    /// Whether `number` was revoked for `user`, or for an earlier user with the `name` or one of the `names`.
+    pub(crate) fn is_revoked_number(
+        &self,
+        user: Option<UserId>,
+        name: &UserName,
+        names: &[FullName],
+        number: &str,
+    ) -> bool {
+        if user.is_some_and(|user| self.has_lost_contact(user, number)) {
+            return true;
+        }
+        let predecessors = self.predecessors(user, name, names);
+        predecessors.iter().any(|owner| owner.former_contacts.contains(&contact_digest(number)))
+    }
+
+    fn check_not_lost(&self, user: UserId, contact: &str) -> Result<(), Refusal> {
         if self.has_lost_contact(user, contact) {
             return restricted(&format!("give back {contact}, which was removed"));
         }
         Ok(())
     }
 
-    /// Whether `device` is a phone whose number was revoked for `user`.
-    pub fn is_revoked_phone(&self, user: UserId, device: &Kind) -> bool {
-        matches!(device, Kind::Phone(phone) if self.has_lost_contact(user, &phone.number))
-    }
-
-    pub(crate) fn has_lost_contact(&self, user: UserId, contact: &str) -> bool {
+    fn has_lost_contact(&self, user: UserId, contact: &str) -> bool {
         let known = self.restrictions.users.get(&user);
         known.is_some_and(|known| known.former_contacts.contains(&contact_digest(contact)))
     }
@@ -125,7 +153,7 @@ impl State {
             Command::AddDevice(AddDevice { user: Some(user), device })
                 if let Kind::Phone(phone) = &device.kind =>
             {
-                self.check_imported_contact(*user, &phone.number)
+                self.check_imported_phone(*user, &phone.number)
             }
             _ => Ok(()),
         }
@@ -141,9 +169,12 @@ impl State {
             self.check_imported_leave(*user, group)?;
         }
         if let Some(mail) = &change.mail {
-            self.check_imported_contact(*user, mail)?;
+            self.check_imported_mail(*user, mail)?;
         }
-        change.valid_until.map_or(Ok(()), |end| self.check_imported_end(*user, end))
+        match change.valid_until {
+            Some(end) if end != old.profile.valid_until => self.check_imported_end(*user, end),
+            _ => Ok(()),
+        }
     }
 
     /// Remembers what only an administrator decides, in an `edit` of the user who was `old`.
@@ -156,10 +187,11 @@ impl State {
         if !old_mail.is_empty() && contact_digest(old_mail) != contact_digest(&new.profile.mail) {
             self.remember_contact(edit.user, old_mail);
         }
-        let end = new.profile.valid_until;
-        if end != old.profile.valid_until {
+        let Some(end) = edit.change.valid_until else { return };
+        let old_end = old.profile.valid_until;
+        if end.is_some() || old_end.is_some() {
             self.restrict(edit.user, |known| {
-                if known.ends_by.is_some() || is_earlier(end, old.profile.valid_until) {
+                if known.ends_by.is_some() || !is_earlier(old_end, end) {
                     known.ends_by = end;
                 }
             });
@@ -188,33 +220,6 @@ impl State {
         }
     }
 
-    /// Remembers the names of `old` that no longer mean the user `id`, who may be gone.
-    pub(crate) fn remember_lost_names(&mut self, id: UserId, old: &User) {
-        let new = self.user(id);
-        let is_same = new.is_some_and(|new| new.name == old.name && new.names == old.names);
-        if is_same || !self.remembers_restrictions() {
-            return;
-        }
-        let kept = new.map(|new| self.usernames(new)).unwrap_or_default();
-        for name in self.usernames(old) {
-            if !kept.iter().any(|other| other.may_be(&name)) {
-                let key = (digest(name.user.as_str()), name.domain);
-                self.restrictions.former_names.insert(key, ());
-            }
-        }
-    }
-
-    /// The names by which a file may mean `user`.
-    fn usernames(&self, user: &User) -> Vec<FullName> {
-        let mail = self.mail_name_of(user);
-        let mut names = user.names.to_vec();
-        names.retain(|name| Some(name) != mail.as_ref());
-        if names.iter().all(|name| name.user != user.name) {
-            names.extend(FullName::canonical(user.name.as_str()));
-        }
-        names
-    }
-
     fn remember_contact(&mut self, user: UserId, contact: &str) {
         if !self.has_lost_contact(user, contact) {
             self.restrict(user, |known| known.former_contacts.push(contact_digest(contact)));
@@ -230,7 +235,7 @@ impl State {
         self.restrictions.users.insert(user, known);
     }
 
-    fn remembers_restrictions(&self) -> bool {
+    pub(super) fn remembers_restrictions(&self) -> bool {
         self.rules().remembers_restrictions && !Mutant::ImportAgain.is_active()
     }
 
@@ -239,12 +244,12 @@ impl State {
     }
 }
 
-fn contact_digest(contact: &str) -> NameDigest {
+pub(super) fn contact_digest(contact: &str) -> NameDigest {
     digest(&contact.to_lowercase())
 }
 
 /// `None` is no end at all.
-fn is_earlier(end: Option<Timestamp>, other: Option<Timestamp>) -> bool {
+pub(super) fn is_earlier(end: Option<Timestamp>, other: Option<Timestamp>) -> bool {
     end.is_some_and(|end| other.is_none_or(|other| end < other))
 }
 

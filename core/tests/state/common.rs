@@ -63,6 +63,7 @@ pub(crate) fn change_by(actor: Actor, request: u64, command: Command) -> Command
         from: "".into(),
         command: Box::new(command),
         origin: ChangeOrigin::Manual,
+        file: None,
     };
     change.into()
 }

@@ -164,7 +164,15 @@ fn the_record_of_a_new_user_has_no_empty_failure_counters_from_level_3_on() {
         let mut replica = Replica::at_level(level);
         let (request, actor, from) = (request_id(1), Actor::Node(1), "".into());
         let command = Box::new(new_user(1, "alice", vec![hotp_device(1)]));
-        let change = Change { request, since: 0, actor, from, command, origin: Default::default() };
+        let change = Change {
+            request,
+            since: 0,
+            actor,
+            from,
+            command,
+            origin: Default::default(),
+            file: None,
+        };
         let before = replica.state.history().digest();
         replica.state.take_records();
         assert_eq!(replica.apply(change.into()), Applied::Done);

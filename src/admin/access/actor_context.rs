@@ -14,6 +14,7 @@ use watchword_core::id::{RequestId, UserId};
 use watchword_core::login::browser::Browser;
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
+use watchword_core::user::unconfirmed::FileDigest;
 use watchword_core::{Command, Refusal};
 use watchword_keys::RequestKey;
 
@@ -38,6 +39,7 @@ pub struct ActorContext {
     is_in_batch: bool,
     /// Whether its changes come from a file.
     pub(crate) origin: ChangeOrigin,
+    pub(crate) file: Option<FileDigest>,
     /// The user whom the answer shows.
     subject: Arc<OnceLock<UserId>>,
     /// How many changes this request has made. Each has an id of its own.
@@ -99,6 +101,7 @@ impl ActorContext {
             receipt: None,
             is_in_batch: false,
             origin: ChangeOrigin::Manual,
+            file: None,
             subject: Arc::default(),
             made: Arc::default(),
             drawn: Arc::default(),
@@ -137,6 +140,7 @@ impl ActorContext {
             receipt: self.receipt.clone(),
             is_in_batch,
             origin: self.origin,
+            file: self.file,
             ..Self::new(self.actor.clone(), &self.from, None)
         }
     }
@@ -272,9 +276,21 @@ impl ActorContext {
         }
         let request = self.next_change()?;
         let (actor, from) = (self.actor.clone(), self.from.clone());
-        let origin =
-            if state.rules().remembers_restrictions { self.origin } else { ChangeOrigin::Manual };
-        Ok(Change { request, since, actor, from, command: Box::new(command), origin }.into())
+        let command = Box::new(command);
+        let mut change = Change {
+            request,
+            since,
+            actor,
+            from,
+            command,
+            origin: ChangeOrigin::Manual,
+            file: None,
+        };
+        if state.rules().remembers_restrictions {
+            change.origin = self.origin;
+            change.file = self.file;
+        }
+        Ok(change.into())
     }
 
     /// Notes that a change was made.

@@ -13,9 +13,11 @@ use watchword_core::format::Rules;
 use watchword_core::id::UserId;
 use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
+use watchword_core::user::unconfirmed::FileDigest;
 use watchword_core::user::{User, UserEntry};
 use watchword_import::{ATTRIBUTE_PREFIX, Reading, RowError, read_rows};
 
+use super::confirmation::{Confirmations, file_digest};
 use super::requester::Requester;
 use super::run::is_about_row;
 use super::step::{Step, UserStep, left, rehearse};
@@ -40,6 +42,7 @@ struct Table {
     columns: Vec<String>,
     lines: Vec<Line>,
     notes: Vec<String>,
+    digest: FileDigest,
 }
 
 struct Line {
@@ -58,6 +61,7 @@ struct Rehearsal {
     /// The names of the new users, without their domains.
     new_names: BTreeSet<UserName>,
     is_update_only: bool,
+    confirmations: Confirmations,
 }
 
 #[compiled_here]
@@ -70,15 +74,18 @@ impl Handler<api::PrepareImport> for Admin {
         let rules = state.rules();
         let is_update_only = op.body.update_only;
         let table = watchword_cluster::off_thread(move || read(&op.body, rules)).await;
-        let Table { columns, lines, notes } = table.map_err(|_| AdminError::UnexpectedResult)??;
+        let Table { columns, lines, notes, digest } =
+            table.map_err(|_| AdminError::UnexpectedResult)??;
         let worker = Requester::of(&self.context.actor)?.acting(self, &self.context.from);
         let worker = worker.with_context(worker.context.importing(overwrite));
         let job = self.jobs.add_job(self, &state, work).await?;
         {
             let mut job = job.lock();
             (job.total, job.notes) = (lines.len(), notes);
+            job.file = Some(digest);
         }
         let rehearsal = Rehearsal {
+            confirmations: Confirmations::new(&state, digest, &columns),
             state,
             columns,
             lines: BTreeMap::new(),
@@ -142,7 +149,8 @@ fn read(file: &ImportFile, rules: Rules) -> Result<Table, AdminError> {
         )
     });
     let notes = [rows.notes(), rows.doubts(), Vec::from_iter(guessed)].concat();
-    Ok(Table { columns: rows.columns(), lines, notes })
+    let digest = file_digest(lines.iter().filter_map(|line| line.row.as_deref().ok()));
+    Ok(Table { columns: rows.columns(), lines, notes, digest })
 }
 
 impl Jobs {
@@ -186,7 +194,7 @@ impl Jobs {
         worker: &Admin,
         rehearsal: &mut Rehearsal,
         line: u64,
-        row: Box<ImportRow>,
+        mut row: Box<ImportRow>,
         has_state: bool,
     ) -> Result<Vec<Item>, AdminError> {
         let name = FullName::canonical(&row.user.username)?;
@@ -203,9 +211,9 @@ impl Jobs {
                 "the username is ambiguous (it matches {all}); include the domain"
             )));
         }
+        row.user.disabled &= has_state;
         let user = (id, state.user(id).ok_or(AdminError::UnexpectedResult)?);
         let mut found = RowDifferences::of(state, user, &row, &rehearsal.columns);
-        found.edit.enabled = found.edit.enabled.filter(|_| has_state);
         let mut skipped = Vec::new();
         if worker.context.origin == ChangeOrigin::Import {
             skipped.extend(found.keep_restrictions(state, user)?.iter().map(ToString::to_string));
@@ -221,8 +229,11 @@ impl Jobs {
             // A mistake in another cell must not leave a leaver's access.
             item = preview_update(state, user, &row, ending)?;
             if self.rehearse_item(worker, rehearsal, &item).await?.is_some() {
-                item.steps.clear();
+                item = Item::new(item.row.username, JobOutcome::Unchanged, Vec::new());
             }
+        }
+        for edit in rehearsal.confirmations.of_row(state, user, &row) {
+            item.steps.push(Step::Change(id, UserStep::Edit(Box::new(edit))));
         }
         item.row.reason = ignored_cells(worker, state, user.1, &row, has_state)?;
         if skipped.is_empty() {

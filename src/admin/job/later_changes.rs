@@ -71,6 +71,12 @@ impl LaterChanges {
             if let Some((user, _)) = later.watched_part(step) {
                 later.parts.insert(user, Vec::new());
             }
+            if let Step::Change(user, UserStep::Edit(edit)) = step
+                && edit.valid_until.is_some()
+                && job.is_undo
+            {
+                later.parts.insert(*user, Vec::new());
+            }
         }
         later
     }
@@ -102,17 +108,23 @@ impl LaterChanges {
         if self.is_undo || gives_access(step) { part_of(step) } else { None }
     }
 
+    /// Whether somebody else has edited a watched part since the job was prepared.
+    pub(super) fn has_edited(&self, user: UserId, part: UserPart) -> bool {
+        let edits = self.parts.get(&user).into_iter().flatten().filter(|it| **it == part);
+        edits.count() > usize::from(self.is_undo)
+    }
+
     /// Rejects a step if somebody else has edited its part since the job was prepared.
     pub(super) fn check(&self, step: &Step) -> Result<(), AdminError> {
         let Some((user, part)) = self.watched_part(step) else { return Ok(()) };
-        let edits = self.parts.get(&user).into_iter().flatten().filter(|it| **it == part);
-        if edits.count() <= usize::from(self.is_undo) {
+        if !self.has_edited(user, part) {
             return Ok(());
         }
         let name = match part {
             UserPart::Account => "account",
             UserPart::Block => "block",
             UserPart::Bypass => "bypass",
+            UserPart::EndDate => "end date",
             UserPart::Exemption(_) => "exemption",
             UserPart::Hold => "hold",
             UserPart::Method(_) => "hardware token",

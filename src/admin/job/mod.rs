@@ -16,6 +16,7 @@
 mod account;
 mod action;
 mod bulk;
+mod confirmation;
 mod file;
 mod import;
 mod later_changes;

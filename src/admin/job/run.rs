@@ -77,6 +77,7 @@ impl Jobs {
             Work::OverwritingImport => ChangeOrigin::OverwritingImport,
             Work::Bulk(..) => ChangeOrigin::Manual,
         };
+        context.file = job.lock().file;
         let later = self.later_changes(job).await?;
         self.store.save(job).await?;
         let run = Run { job, work, later, turn: tokio::sync::Mutex::default() };

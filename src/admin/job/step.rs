@@ -16,6 +16,7 @@ use watchword_core::command::{
 };
 use watchword_core::id::{DeviceId, UserId};
 use watchword_core::provider::Medium;
+use watchword_core::revert::UserPart;
 use watchword_core::user::UserEntry;
 use watchword_core::user::activation::CodeDigest;
 use watchword_core::user::device::Kind;
@@ -226,8 +227,14 @@ impl Jobs {
                 Some(Plan { only_confirms: true, ..Plan::of(command, []) })
             }
             UserStep::Edit(edit) => {
-                let (edit, overtaken) =
+                let (mut edit, mut overtaken) =
                     edit.left_for(state, record, later.fields_of(user), &later.former_groups);
+                if later.is_undo
+                    && later.has_edited(user, UserPart::EndDate)
+                    && edit.valid_until.take().is_some()
+                {
+                    overtaken.push("end date");
+                }
                 let remark = (!overtaken.is_empty()).then(|| {
                     format!("{} changed after the job was created", overtaken.join(" and "))
                 });

@@ -16,6 +16,7 @@ use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::id::RequestId;
 use watchword_core::time::Timestamp;
+use watchword_core::user::unconfirmed::FileDigest;
 use watchword_core::{Refusal, State};
 
 use super::Jobs;
@@ -67,6 +68,8 @@ pub(super) struct Job {
     /// It begins with the number of this node.
     pub(super) id: String,
     pub(super) work: Work,
+    /// The file of an import. It is not saved: without it, importing the file again counts as a new decision.
+    pub(super) file: Option<FileDigest>,
     pub(super) owner: Requester,
     by: String,
     created: Timestamp,
@@ -123,6 +126,7 @@ impl Jobs {
         let job = SharedJob(Arc::new(Mutex::new(Job {
             id: format!("{}-{:016x}", self.replica.node(), u64::from_be_bytes(random::bytes()?)),
             work,
+            file: None,
             owner: owner.clone(),
             by: caller.caller_name(state).to_string(),
             created: clock::now(),
@@ -271,6 +275,7 @@ impl Job {
         Self {
             id,
             work,
+            file: None,
             owner,
             by,
             created,
@@ -334,6 +339,7 @@ impl Job {
             (item.row.outcome, item.row.reason) = (JobOutcome::Waiting, None);
         }
         (self.is_undo, self.total) = (true, self.items.len());
+        self.file = None;
         self.notes.clear();
         self.run();
         Ok(true)
@@ -410,6 +416,7 @@ impl Job {
             can_undo: self.can_undo(),
             problem: self.problem.clone(),
             notes: self.notes.clone(),
+            to_confirm: self.items.iter().filter(|item| item.only_confirms()).count() as u64,
             total,
             done: match self.state {
                 JobState::Preparing => self.items.len() as u64,
@@ -468,6 +475,10 @@ impl Item {
             ..self.row.clone()
         };
         Self { row, steps: Vec::new(), undo: self.undo.clone() }
+    }
+
+    fn only_confirms(&self) -> bool {
+        self.row.outcome == JobOutcome::Unchanged && !self.steps.is_empty()
     }
 
     fn can_undo(&self) -> bool {

@@ -118,8 +118,8 @@ impl RowDifferences {
         let mut passes = |check: Result<(), Refusal>| check.map_err(|it| refusals.push(it)).is_ok();
         self.edit.join.retain(|group| passes(state.check_imported_join(id, group)));
         self.edit.leave.retain(|group| passes(state.check_imported_leave(id, group)));
-        self.edit.mail.take_if(|(_, mail)| !passes(state.check_imported_contact(id, mail)));
-        self.phone.take_if(|number| !passes(state.check_imported_contact(id, number)));
+        self.edit.mail.take_if(|(_, mail)| !passes(state.check_imported_mail(id, mail)));
+        self.phone.take_if(|number| !passes(state.check_imported_phone(id, number)));
         // The step says what is wrong with an alias that is no name.
         self.aliases.retain(|alias| {
             FullName::canonical(alias).map_or(true, |name| passes(state.check_imported_name(&name)))

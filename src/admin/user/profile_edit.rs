@@ -54,6 +54,14 @@ impl ProfileEdit {
         if !user.enabled && *self == Self::disabling() {
             return Some(UserChange { enabled: Some(false), ..UserChange::default() });
         }
+        if let Some((_, date)) = &self.valid_until {
+            let end = Some(user.profile.valid_until?);
+            let rest = Self { valid_until: None, ..self.clone() };
+            if rest != Self::default() || *date != end_date_text(state, end) {
+                return None;
+            }
+            return Some(UserChange { valid_until: Some(end), ..UserChange::default() });
+        }
         let group = match (self.join.as_slice(), self.leave.as_slice()) {
             ([group], []) if user.is_in(group) => group,
             ([], [group]) if !user.is_in(group) => group,

@@ -196,6 +196,11 @@ pub struct JobView {
     pub problem: Option<String>,
     /// Remarks about the file of an import.
     pub notes: Vec<String>,
+    /// How many unchanged rows of a preview repeat an earlier disabling, removal from a group or end date. Starting
+    /// the job confirms these, so that no undo reverses them.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub to_confirm: u64,
     /// How many rows it has to check while it is prepared, or to work through after that.
     pub total: u64,
     /// How many of them are done.

@@ -76,6 +76,7 @@ impl Log {
                 from: "".into(),
                 command,
                 origin: Default::default(),
+                file: None,
             }
             .into(),
         );

@@ -43,6 +43,10 @@ pub(super) enum Cause {
     Left(UserId),
     Blocked(UserId),
     Deleted(UserId),
+    /// The end date has passed.
+    Expired(UserId),
+    /// The end date is some years away.
+    Expiring(UserId),
     /// The user has left the group that may use this application.
     Outside(UserId, &'static str),
     /// The user has joined the group that may not use its token at this application.
@@ -143,9 +147,12 @@ impl Cause {
 
     pub(super) fn scope(&self) -> Scope {
         match self.clone() {
-            Self::Disabled(user) | Self::Left(user) | Self::Blocked(user) | Self::Deleted(user) => {
-                Scope::User(user)
-            }
+            Self::Disabled(user)
+            | Self::Left(user)
+            | Self::Blocked(user)
+            | Self::Deleted(user)
+            | Self::Expired(user)
+            | Self::Expiring(user) => Scope::User(user),
             Self::Outside(user, application) => Scope::At(user, application),
             Self::Restricted(user, application) => Scope::TokensAt(user, application),
             Self::Unexempted(user, application) => Scope::PasswordAt(user, application),

@@ -10,7 +10,7 @@ use watchword_core::{Entry, State};
 use watchword_keys::Keyring;
 
 use super::command;
-use super::intent::{Author, Intent, Revocation, Scope};
+use super::intent::{Author, Cause, Intent, Revocation, Scope};
 use super::right::{Reader, Right, Secret, Vault};
 
 /// A revocation without an end must still hold after this time.
@@ -147,7 +147,11 @@ impl Judge {
             }
             _ => false,
         };
+        let is_years_later = now > self.state.time();
         for revocation in self.revocations.iter().filter(|it| it.holds_at(now)) {
+            if matches!(revocation.cause, Cause::Expiring(_)) && !is_years_later {
+                continue;
+            }
             let scope = revocation.cause.scope();
             if let Some(right) = rights.iter().find(|it| scope.contains(it) && !is_bypassed(it)) {
                 bail!("{right:?} exists despite {:?} by {:?}", revocation.cause, revocation.author);

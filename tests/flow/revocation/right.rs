@@ -84,6 +84,9 @@ impl Reader<'_> {
             rights.extend(keys.map(Right::ApiKey));
         }
         for (user, grants) in state.administrators().filter(|(user, _)| state.is_admitted(*user)) {
+            if state.user(user).is_some_and(|user| user.has_ended(now)) {
+                continue;
+            }
             rights.extend(grants.iter().map(|it| Right::Role { user, role: it.role.to_string() }));
         }
         for (id, device) in state.devices() {

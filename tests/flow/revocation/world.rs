@@ -14,6 +14,7 @@ use watchword_core::access::actor::Actor;
 use watchword_core::id::UserId;
 
 use super::act::job::Job;
+use super::act::phone::LostPhone;
 use super::act::source::Sources;
 use super::act::{self, Act, file};
 use super::intent::Intent;
@@ -40,6 +41,7 @@ pub(super) struct World {
     pub(super) holders: BTreeMap<UserId, usize>,
     /// The accounts that a source has ever deactivated.
     pub(super) leavers: BTreeSet<UserId>,
+    pub(super) lost_phones: Vec<LostPhone>,
     pub(super) acknowledged: usize,
     counter: usize,
     story: Vec<String>,
@@ -65,6 +67,7 @@ impl World {
             intrusion: Intent::default(),
             holders: BTreeMap::new(),
             leavers: BTreeSet::new(),
+            lost_phones: Vec::new(),
             acknowledged: 0,
             counter: 0,
             story: Vec::new(),

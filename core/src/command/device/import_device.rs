@@ -52,7 +52,7 @@ impl Apply for ImportDevice {
         if barred.is_some() && (!self.revives || device.codes().is_some()) {
             return Err(Refusal::ImportBarred);
         }
-        if !self.revives && user.is_some_and(|user| state.is_revoked_phone(user, &new.kind)) {
+        if !self.revives && user.is_some_and(|user| state.is_barred_phone(user, &new.kind)) {
             return Err(Refusal::ImportBarred);
         }
         if let Some(oath) = device.oath_mut() {

@@ -32,6 +32,7 @@ impl Apply for DeleteUser {
         let user = state.user(id).ok_or(Refusal::UserUnknown)?.clone();
         check_deletable(state, id)?;
         let kept = state.deletion_record(id);
+        state.remember_all_names(id, &user);
         for &id in user.devices.iter() {
             // Another user can use a token with a serial number, so it goes back into stock.
             match state.device(id).filter(|device| !device.serial.is_empty()) {
@@ -79,9 +80,9 @@ impl Apply for DeleteUser {
                 state.totals.last_sign_ins.remove(&id);
                 state.annotations.remove(&id);
                 state.restrictions.users.remove(&id);
+                state.unconfirmed.remove(&id);
             }
         }
-        state.remember_lost_names(id, &user);
         state.follow_memberships(id, Some(&user));
         state.disconnect_deleted(id);
         Ok(())

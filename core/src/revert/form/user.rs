@@ -27,6 +27,7 @@ use crate::web::EntraAccount;
 pub(in crate::revert) mod field {
     pub(in crate::revert) const GROUPS: &str = "groups";
     pub(in crate::revert) const ENABLED: &str = "enabled";
+    pub(in crate::revert) const END_DATE: &str = "valid_until";
     pub(in crate::revert) const BLOCK: &str = "block";
     pub(in crate::revert) const PASSWORD: &str = "password";
     pub(in crate::revert) const PIN: &str = "pin";
@@ -103,7 +104,7 @@ impl UserForm {
         slots.value("mail", mail);
         slots.set(field::GROUPS, groups);
         slots.value("language", language);
-        slots.value("valid_until", valid_until);
+        slots.value(field::END_DATE, valid_until);
         slots.compound("attributes", attributes);
         slots.value(field::ENABLED, &mut self.enabled);
         slots.value("method", &mut self.method);

@@ -40,8 +40,16 @@ impl Replica {
     pub(crate) fn signed(&self, actor: &Actor, command: impl Into<Command>) -> Command {
         let (request, since) = (request_id(1_000_000 + self.index()), self.index());
         let (actor, command) = (actor.clone(), Box::new(command.into()));
-        Change { request, since, actor, from: "".into(), command, origin: Default::default() }
-            .into()
+        Change {
+            request,
+            since,
+            actor,
+            from: "".into(),
+            command,
+            origin: Default::default(),
+            file: None,
+        }
+        .into()
     }
 
     /// Makes a change that must succeed.

@@ -396,6 +396,7 @@ fn exact_commands() -> Vec<(&'static str, Command)> {
                 from: "192.0.2.7".into(),
                 command: Box::new(GrantRoles { user: user_id(30), grants: Vec::new() }.into()),
                 origin: Default::default(),
+                file: None,
             }
             .into(),
         ),

@@ -761,6 +761,7 @@ fn what_a_thief_has_begun_ends_when_an_administrator_steps_in() {
             from: "".into(),
             command: Box::new(command.clone()),
             origin: Default::default(),
+            file: None,
         };
         assert_eq!(replica.apply(Command::Change(change)), Applied::Done);
         let verdict = replica.verdict(tries(5, 9, 0));

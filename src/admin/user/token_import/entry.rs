@@ -158,7 +158,7 @@ impl<'a> Planner<'a> {
                  unchanged"
                     .to_owned(),
             );
-        } else if self.state.is_revoked_phone(user, &kind) && !self.is_named(report) {
+        } else if self.state.is_barred_phone(user, &kind) && !self.is_named(report) {
             note_barred(report);
         } else if !self.keeps_out(entry, fingerprint, UsedUp::default(), report)? {
             let (id, serial, label) = (DeviceId(self.admin.draw()?), "".into(), "".into());
@@ -361,7 +361,7 @@ impl<'a> Planner<'a> {
         let (id, pin) = (device.id, self.pin_of(entry, user, report)?);
         let has_pin = pin.is_some();
         let revives = self.state.barred_import(mark.fingerprint).is_some()
-            || user.is_some_and(|user| self.state.is_revoked_phone(user, &device.kind))
+            || user.is_some_and(|user| self.state.is_barred_phone(user, &device.kind))
             || device.kind.fingerprint().is_some_and(|key| self.state.is_token_key_revoked(key));
         let import = ImportDevice { user, device, mark, pin, revives };
         self.change(if_same_devices(&self.state, user, import.into()))?;

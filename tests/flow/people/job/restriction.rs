@@ -135,6 +135,79 @@ fn undo_keeps_a_repeated_removal_from_a_group() {
 }
 
 #[test]
+fn undo_and_an_older_file_keep_an_end_date_that_was_set_again() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        desk.import(FILE, false).await;
+        let shortened = desk.import("username,valid_until\nann,2098-01-31\n", true).await;
+        edit(&at, "ann", json!({ "valid_until": "2098-01-31" })).await;
+        assert_eq!(desk.import(FILE, true).await.counts.refused, 1);
+        assert_eq!(desk.undo(&shortened).await.counts.refused, 1);
+        assert_eq!(at.view("ann").await.valid_until.as_deref(), Some("2098-01-31"));
+    });
+}
+
+#[test]
+fn undo_keeps_what_another_file_has_repeated_and_later_files_write_nothing() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        desk.import(FILE, false).await;
+        let leavers = "username,groups,disabled,valid_until\nann,,yes,2098-01-31\n";
+        let first = desk.import(leavers, true).await;
+        let second = desk.preview(&format!("{leavers}olga,,,\n")).await;
+        assert_eq!((second.counts.unchanged, second.to_confirm), (2, 1));
+        assert_eq!(rows(&desk.run(&second, true).await), ["ann unchanged", "olga unchanged"]);
+
+        let third = desk.preview(&format!("{leavers}nobody,,,\n")).await;
+        assert_eq!(third.to_confirm, 0);
+        assert_eq!(desk.undo(&first).await.counts.refused, 1);
+        let ann = at.view("ann").await;
+        assert_eq!(ann.state, api::UserState::Disabled);
+        assert_eq!(ann.valid_until.as_deref(), Some("2098-01-31"));
+        assert!(ann.groups.is_empty());
+    });
+}
+
+#[test]
+fn wrong_file_that_was_imported_twice_can_be_undone() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        desk.import(FILE, false).await;
+        let wrong = "username,groups,disabled\nann,,yes\n";
+        let first = desk.import(wrong, true).await;
+        desk.import(wrong, true).await;
+        assert_eq!(rows(&desk.undo(&first).await), ["ann changed"]);
+        assert_eq!(rows(&desk.preview(FILE).await), ["ann unchanged"]);
+    });
+}
+
+#[test]
+fn namesake_gets_a_new_number_from_a_file_but_none_of_the_former_user() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        let phone = |number| format!("username,phone\nann,{number}\n");
+        let [revoked, kept, new] = ["+491712345670", "+491712345671", "+491712345672"].map(phone);
+        desk.import(&revoked, false).await;
+        at.revoke_first_device("ann").await;
+        desk.import(&kept, true).await;
+        delete(&at, "ann").await;
+        at.user("ann").await;
+        at.restart().await;
+        for file in [&revoked, &kept] {
+            assert_eq!(desk.import(file, true).await.counts.refused, 1, "{file}");
+        }
+        assert_eq!(desk.import(&new, true).await.counts.changed, 1);
+
+        // Nobody knows the numbers of an erased user, so any may be one of them.
+        let query = api::Deletion { erase: true };
+        at.perform(api::DeleteUser { user: "ann".to_owned(), query }).await.done();
+        at.user("ann").await;
+        assert_eq!(desk.import(&phone("+491712345673"), true).await.counts.refused, 1);
+        assert_eq!(desk.overwrite(&new).await.counts.changed, 1);
+    });
+}
+
+#[test]
 fn file_revises_what_an_import_or_its_undo_has_taken() {
     flow(async |at| {
         let desk = Desk::owner(&at).await;
@@ -191,10 +264,22 @@ fn file_adds_no_deleted_user_again_even_after_the_record_is_gone() {
 
 #[test]
 fn linking_gives_back_no_revoked_phone_but_a_new_number() {
-    flow(async |at| {
+    source_gives_back_no_revoked_phone(false);
+}
+
+#[test]
+fn new_account_from_a_source_gets_no_revoked_phone_but_a_new_number() {
+    source_gives_back_no_revoked_phone(true);
+}
+
+fn source_gives_back_no_revoked_phone(is_deleted: bool) {
+    flow(async move |at| {
         let desk = Desk::owner(&at).await;
         desk.import("username,phone\nann,+49 171 2345678\n", false).await;
         at.revoke_first_device("ann").await;
+        if is_deleted {
+            delete(&at, "ann").await;
+        }
         let client = ScimClient::connect(&at, "idp").await;
         let rule = api::RuleSpec { phones: vec!["mobile".to_owned()], ..Default::default() };
         let body = api::SourceEdit { rules: Some(vec![rule]), ..Default::default() };

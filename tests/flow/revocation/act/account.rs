@@ -137,7 +137,17 @@ pub(super) async fn unexempt(world: &mut World) -> Result<Intent> {
 pub(super) async fn delete(world: &mut World) -> Result<Intent> {
     let Account { id, name } = world.pick_user()?;
     world.perform(api::DeleteUser { user: name, query: Default::default() }).await?;
+    super::phone::note_deletion(world, id);
     Ok(Intent::revoking(Cause::Deleted(id)))
+}
+
+/// A new employee gets the name of a deleted user.
+pub(super) async fn replace(world: &mut World) -> Result<Intent> {
+    let deleted = world.judge.state().deleted_users();
+    let names: Vec<_> = deleted.flat_map(|(_, it)| super::job::usernames(&it.user)).collect();
+    let body = parse(json!({ "username": world.pick(&names)? }));
+    world.perform(api::AddUser { body }).await?;
+    Ok(newcomers(world))
 }
 
 pub(super) async fn restore(world: &mut World) -> Result<Intent> {

@@ -9,9 +9,11 @@ use serde_json::json;
 use watchword_api::{self as api, JobOutcome, JobView};
 use watchword_core::State;
 use watchword_core::access::actor::Actor;
+use watchword_core::id::UserId;
 use watchword_core::user::User;
 use watchword_core::user::name_index::FullName;
 
+use super::end_date::End;
 use super::file::{ADMITTING_GROUP, RESTRICTING_GROUP};
 use super::{NothingToDo, ON_ACCOUNTS, account, source};
 use crate::revocation::intent::{Author, Cause, Intent, Scope};
@@ -51,36 +53,76 @@ pub(super) async fn import(world: &mut World) -> Result<Intent> {
     Ok(remember(world, &job, author, intent))
 }
 
-/// A file replaces the groups of the account with one username. It never means a mere email address.
+/// What a row says about its user.
+#[derive(Clone, Copy, Debug)]
+enum Cell {
+    Groups(&'static str),
+    Disabled,
+    End(End),
+}
+
+/// A file changes the account with one username. It never means a mere email address.
 pub(super) async fn update(world: &mut World) -> Result<Intent> {
-    let name = world.some_name();
-    let groups = world.pick(&["", ADMITTING_GROUP, RESTRICTING_GROUP])?;
-    let table = BASE64.encode(format!("username,groups\n{name},{groups}\n").as_bytes());
-    let body = parse(json!({ "table": table, "update_only": true }));
-    let job = world.perform(api::PrepareImport { body }).await?;
-    let job = run(world, job, true).await?;
+    let name = if world.random.bool() { world.some_name() } else { world.pick_user()?.name };
+    let mut cells = ["", ADMITTING_GROUP, RESTRICTING_GROUP].map(Cell::Groups).to_vec();
+    cells.extend(End::ALL.map(Cell::End));
+    cells.push(Cell::Disabled);
+    let cell = world.pick(&cells)?;
+    let (column, value) = match cell {
+        Cell::Groups(groups) => ("groups", groups.to_owned()),
+        Cell::Disabled => ("disabled", "yes".to_owned()),
+        Cell::End(end) => ("valid_until", end.text()),
+    };
+    // The same file again would be no new decision.
+    let number = world.next_number();
+    let table = format!("username,{column}\n{name},{value}\nnobody{number},{value}\n");
+    let job = update_with(world, &table).await?;
     let mut intent = Intent::default();
     for (id, user) in world.judge.state().users_after(None) {
-        let has_changed = world.at.look(|now| now.user(id) != Some(user));
-        if !has_changed || !is_named(user, &name) {
-            continue;
-        }
-        // An account that was unlinked has the groups of its source as its own.
-        intent = intent.and(source::may_lose_groups(id));
-        for group in [ADMITTING_GROUP, RESTRICTING_GROUP] {
-            match (user.is_in(group), group == groups) {
-                (false, true) => intent = intent.and(account::joined(id, group)),
-                (true, false) => intent = intent.and(account::left(id, group)),
-                _ => {}
-            }
+        let mut rows = job.rows.iter().filter(|row| row.outcome != JobOutcome::Refused);
+        if rows.any(|row| row.username == world.judge.state().own_name(id)) && is_named(user, &name)
+        {
+            intent = intent.and(row_intent(world, id, cell));
         }
     }
-    let author = Author::Import(world.next_number());
-    Ok(remember(world, &job, author, intent.imported()))
+    Ok(remember(world, &job, Author::Import(number), intent.imported()))
+}
+
+/// A row takes away what it says, even if that is gone already. A part of it may have been skipped.
+fn row_intent(world: &World, id: UserId, cell: Cell) -> Intent {
+    let user = world.at.look(|state| state.user(id).cloned()).expect("no update deletes");
+    match cell {
+        // An account that was unlinked has the groups of its source as its own.
+        Cell::Groups(groups) => {
+            let mut intent = source::may_lose_groups(id);
+            for group in [ADMITTING_GROUP, RESTRICTING_GROUP] {
+                match (user.is_in(group), group == groups) {
+                    (true, true) => intent = intent.and(account::joined(id, group)),
+                    (false, false) => intent = intent.and(account::left(id, group)),
+                    _ => {}
+                }
+            }
+            intent
+        }
+        // The source decides about these.
+        Cell::Disabled | Cell::End(_) if user.link.is_some() => Intent::default(),
+        Cell::Disabled => Intent::revoking(Cause::Disabled(id)),
+        Cell::End(end) => {
+            let mut intent = end.intent(world, id);
+            intent.lifts.retain(|cause| *cause != Cause::Expired(id));
+            intent
+        }
+    }
+}
+
+pub(super) async fn update_with(world: &World, table: &str) -> Result<JobView> {
+    let body = parse(json!({ "table": BASE64.encode(table.as_bytes()), "update_only": true }));
+    let job = world.perform(api::PrepareImport { body }).await?;
+    run(world, job, true).await
 }
 
 /// Each name of `user` with its domain, or else the one without.
-fn usernames(user: &User) -> BTreeSet<String> {
+pub(super) fn usernames(user: &User) -> BTreeSet<String> {
     let is_only_mail =
         |name: &FullName| *name.bare() != user.name && name.to_string() == *user.profile.mail;
     let names = user.names.iter().filter(|name| !is_only_mail(name));
@@ -107,11 +149,21 @@ fn is_named(user: &User, name: &str) -> bool {
 
 pub(super) async fn bulk(world: &mut World) -> Result<Intent> {
     let users = [world.pick_user()?, world.pick_user()?];
-    let action =
-        world.pick(&["disable", "enable", "block", "unblock", "join", "leave", "delete"])?;
+    let action = world.pick(&[
+        "disable",
+        "enable",
+        "block",
+        "unblock",
+        "join",
+        "leave",
+        "delete",
+        "set-end-date",
+    ])?;
     let mut body = json!({ "action": action, "users": [users[0].name, users[1].name] });
     let group = world.pick(&[ADMITTING_GROUP, RESTRICTING_GROUP])?;
+    let end = world.pick(&[End::Future, End::Never])?;
     match action {
+        "set-end-date" => body["options"] = json!({ "until": end.text() }),
         "join" | "leave" => body["group"] = json!(group),
         "block" => body["options"] = json!({ "reason": "left the company" }),
         _ => {}
@@ -131,6 +183,7 @@ pub(super) async fn bulk(world: &mut World) -> Result<Intent> {
             "unblock" => Intent::lifting(Cause::Blocked(id)),
             "join" => account::joined(id, group),
             "leave" => account::left(id, group),
+            "set-end-date" => end.intent(world, id),
             _ => Intent::revoking(Cause::Deleted(id)),
         });
     }

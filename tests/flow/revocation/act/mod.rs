@@ -3,9 +3,11 @@
 //! An act returns what it has named, or the node's refusal. It never says what else should happen.
 
 pub(super) mod account;
+mod end_date;
 pub(super) mod file;
 pub(super) mod job;
 pub(super) mod node;
+pub(super) mod phone;
 pub(super) mod secret;
 pub(super) mod source;
 
@@ -58,12 +60,18 @@ const ON_ACCOUNTS: &[Act] = acts![
     account::unexempt,
     account::delete,
     account::restore,
+    end_date::set,
+    phone::add,
+    phone::revoke,
     secret::add_token,
     secret::revoke_token,
 ];
 
 const OTHERS: &[Act] = acts![
     account::unlink,
+    account::replace,
+    phone::import_export,
+    phone::import_table,
     secret::sign_in,
     secret::sign_in,
     secret::import_seeds,
@@ -83,6 +91,7 @@ const OTHERS: &[Act] = acts![
     source::regroup,
     source::sync,
     job::import,
+    job::update,
     job::update,
     job::update,
     job::bulk,

@@ -108,6 +108,14 @@ pub(super) fn explanation(job: &JobView) -> String {
             (u64::from(refused == 0), format!("{} will be added.", headcount(added))),
             (changed, format!("The file contains changes for {}.", headcount(changed))),
             (unchanged, format!("No changes for {}.", headcount(unchanged))),
+            (
+                job.to_confirm,
+                format!(
+                    "The file repeats an earlier restriction for {}. Once it is applied, no undo \
+                     will reverse that.",
+                    headcount(job.to_confirm)
+                ),
+            ),
         ],
         (JobState::Stopped | JobState::Done, _) => vec![
             (unchanged, format!("No changes were needed for {}.", headcount(unchanged))),
@@ -181,6 +189,9 @@ pub(super) fn starts(job: &JobView) -> Vec<(String, &'static str)> {
     match (job.action, added, changed) {
         (Some(_), ..) if job.total > 0 => {
             vec![(format!("Apply to {}", headcount(job.total)), "start")]
+        }
+        (None, 0, 0) if job.to_confirm > 0 => {
+            vec![(format!("Apply to {}", headcount(job.to_confirm)), "start")]
         }
         (Some(_), ..) | (None, 0, 0) => Vec::new(),
         (None, _, 0) => vec![(add, "start")],

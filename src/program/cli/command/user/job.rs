@@ -141,7 +141,7 @@ pub(super) fn carry_out(
     let count = if preview.action.is_some() { preview.total } else { changed };
     let summary = format!("{count} to change, {unchanged} unchanged, {refused} to skip");
     preview.notes.iter().for_each(|note| print_note(note));
-    if is_dry_run || count == 0 {
+    if is_dry_run || count + preview.to_confirm == 0 {
         cancel()?;
         format.print(&preview, rows)?;
         print_note(&format!("{summary}; no changes were made"));
