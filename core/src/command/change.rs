@@ -18,6 +18,7 @@ use crate::mutant::Mutant;
 use crate::revert::{RecordKey, Traced, Tracer};
 use crate::sealed::Sealed;
 use crate::state::State;
+use crate::user::User;
 use crate::user::notice::{NoticeAuthor, NoticeKind};
 use crate::user::unconfirmed::FileDigest;
 
@@ -82,9 +83,10 @@ impl Change {
         if self.origin == ChangeOrigin::Import {
             state.check_imported(command)?;
         }
-        let restrictions = state.restrictions.clone();
+        let before = state.restrictions.clone();
         let applied = self.make(state, at, command, None);
-        state.restrictions = restrictions;
+        state.restrictions.users = before.users;
+        state.restrictions.former_names = before.former_names;
         applied
     }
 
@@ -222,6 +224,7 @@ impl Change {
         }
         if let Some((edit, old)) = user_edit.zip(edited_user) {
             state.note_unconfirmed(edit, &old, self.file);
+            changes.extend(confirmations(state, &edit.change, &old));
         }
         if let Some(group) = user_edit.and_then(|edit| edit.change.confirmed_group.as_deref()) {
             let field = UserChange::CONFIRMED_GROUP_FIELD.into();
@@ -306,6 +309,26 @@ fn self_service(
 ) -> Option<Result<Option<NoticeKind>, Refusal>> {
     let &Actor::Session { user, session } = actor else { return None };
     Some(change.self_service(state, user, session)?.check(state, user, session))
+}
+
+/// What `change` repeats about the user who was `old`. Its audit record would be empty without this.
+fn confirmations(state: &State, change: &UserChange, old: &User) -> Vec<FieldChange> {
+    if !state.rules().records_confirmations {
+        return Vec::new();
+    }
+    let mut repeated = Vec::new();
+    if change.enabled == Some(false) && !old.enabled {
+        repeated.push("disabled");
+    }
+    if old.profile.valid_until.is_some() && change.valid_until == Some(old.profile.valid_until) {
+        repeated.push("end date");
+    }
+    let record = |what: &str| FieldChange {
+        field: "confirmed".into(),
+        before: None,
+        after: Some(what.into()),
+    };
+    repeated.into_iter().map(record).collect()
 }
 
 fn user_edit(command: &Command) -> Option<&ChangeUser> {

@@ -32,7 +32,7 @@ pub enum Refusal {
     #[error("it was deleted in Watchword, or is disabled in a previously imported file")]
     ImportBarred,
     /// The file may be older than that decision.
-    #[error("an import does not {0}; if you intend that, do it by hand")]
+    #[error("an import does not {0}")]
     ImportRestricted(Arc<str>),
     /// Two tokens with one key would accept each passcode twice.
     #[error(

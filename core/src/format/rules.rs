@@ -289,8 +289,8 @@ rules! {
         holds_keys,
         /// Deleting a role also takes it from deleted users.
         removes_roles_of_deleted,
-        /// Adding a member again, or removing a non-member, is recorded as a decision.
-        confirms_memberships,
+        /// Adding a member again, removing a non-member or setting the same end date is recorded as a decision.
+        records_confirmations,
 
         // Upgrades.
         /// The owners get the notices of sensitive changes until somebody names recipients.

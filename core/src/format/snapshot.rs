@@ -127,7 +127,8 @@ parts! { |state, side|
     6.. => state.fingerprints.api_keys, state.fingerprints.replaced;
     6.. => state.transactions.records, state.transactions.revision;
     6.. => state.accesses.owners;
-    6.. => state.restrictions.users, state.restrictions.former_names, state.unconfirmed;
+    6.. => state.restrictions.users, state.restrictions.former_names;
+    6.. => state.restrictions.former_ends, state.unconfirmed;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.

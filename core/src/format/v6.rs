@@ -29,7 +29,6 @@ use crate::time::Timestamp;
 use crate::user::User;
 use crate::user::activation::Activation;
 use crate::user::first_method::InvitationRequests;
-use crate::user::former_name::FormerOwner;
 use crate::user::import::UsedUp;
 use crate::user::restriction::UserRestrictions;
 use crate::user::unconfirmed::{FileDigest, Narrowing, Unconfirmed};
@@ -181,12 +180,7 @@ layouts! { V6:
         added_to: Vec<GroupId>,
         ends_by: Option<Timestamp>,
         former_contacts: Vec<[u8; 16]>,
-    }
-
-    struct FormerOwner {
-        user: Option<UserId>,
-        phones: Vec<[u8; 16]>,
-        former_contacts: Vec<[u8; 16]>,
+        last_phones: Vec<[u8; 16]>,
     }
 
     struct FileDigest([u8; 16])

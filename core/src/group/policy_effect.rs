@@ -29,7 +29,7 @@ impl State {
     }
 
     /// Whether a user who joins the group `name` gets a stricter policy, and nothing else.
-    pub(crate) fn joining_only_restricts(&self, name: &str) -> bool {
+    pub fn joining_only_restricts(&self, name: &str) -> bool {
         let gives_access = self.uses_of_group(name).iter().any(|place| {
             matches!(place, GroupUse::Allowed(_) | GroupUse::ReplyRule(_) | GroupUse::Deputy(_))
         });

@@ -27,7 +27,10 @@ impl State {
     /// Continues `saved` from record `first` on, in a state that was just [restored](State::restored).
     /// The caller puts those records into the new archive.
     pub fn resume_history(&mut self, saved: &History, first: u64) {
-        saved.erased().for_each(|(person, _)| self.purge_deleted_user(person));
+        for (person, _) in saved.erased() {
+            self.purge_deleted_user(person);
+            self.forget_former_owner(person);
+        }
         let history = &mut self.history;
         history.segments = saved.segments().filter(|(start, _)| *start >= first).collect();
         history.erased = saved.erased().filter(|(_, until)| *until > first).collect();

@@ -115,7 +115,9 @@ fn decisions(state: &State, edit: &ChangeUser) -> Vec<Edit> {
     if edit.change.enabled == Some(false) {
         decisions.push(keeping(user_field::ENABLED, None, Some(format.encode(&false).into())));
     }
-    if let Some(end @ Some(_)) = edit.change.valid_until {
+    if let Some(end @ Some(_)) = edit.change.valid_until
+        && state.rules().records_confirmations
+    {
         decisions.push(keeping(user_field::END_DATE, None, Some(format.encode(&end).into())));
     }
     if let Some(group) = &edit.change.confirmed_group {

@@ -338,6 +338,7 @@ impl State {
             self.pin_application_name(id);
         }
         self.set_names(id, &after.shown, &after.all);
+        self.remember_lost_names(id, &user);
         let lost_alias = alias.filter(|alias| !after.all.contains(alias));
         if let Some((alias, link)) = lost_alias.zip(user.link.as_deref()) {
             self.change_link(id, |link| link.has_mail_alias = false);

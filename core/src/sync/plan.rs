@@ -19,7 +19,7 @@ use crate::limits::{
 };
 use crate::mutant::Mutant;
 use crate::state::State;
-use crate::user::device::PhoneOrigin;
+use crate::user::device::{Phone, PhoneOrigin};
 use crate::user::{Method, Profile, User, UserEntry};
 
 /// What a report does.
@@ -359,8 +359,7 @@ impl State {
             (Some(wanted), None) => {
                 // A revoked number counts as given, so it is not added.
                 let revoked = wanted.iter().filter(|phone| {
-                    !link.phones.contains(phone)
-                        && self.is_revoked_number(id, &names.shown, &names.all, &phone.number)
+                    !link.phones.contains(phone) && self.is_revoked_for(id, &names, phone)
                 });
                 let given: Vec<_> = link.phones.iter().chain(revoked).cloned().collect();
                 Some(self.plan_phones(user, &given, wanted))
@@ -392,6 +391,14 @@ impl State {
             UserUpdate { names, profile, method, enabled, link, phones, has_new_password },
             outdated.or(problem),
         ))
+    }
+
+    /// Whether `phone` was revoked for the user, or for somebody who has had one of these `names`.
+    fn is_revoked_for(&self, id: Option<UserId>, names: &NamePlan, phone: &Phone) -> bool {
+        let predecessors = self.predecessors(id, &names.shown, &names.all).into_iter().flatten();
+        let yielding = names.yielded.iter().map(|(user, _)| *user);
+        let mut users = id.into_iter().chain(predecessors).chain(yielding);
+        users.any(|user| self.has_lost_contact(user, &phone.number))
     }
 
     /// Whether a source may invite this user: one without a role, and without a method of their own.

@@ -180,8 +180,7 @@ impl State {
         let Some(entry) = self.deleted.users.remove(&id) else { return };
         self.totals.last_sign_ins.remove(&id);
         self.annotations.remove(&id);
-        self.restrictions.users.remove(&id);
-        self.unconfirmed.remove(&id);
+        self.retire_restrictions(id);
         for device in entry.user.devices.iter() {
             if self.deleted.devices.remove(device).is_some() {
                 self.forget_use_of(*device);

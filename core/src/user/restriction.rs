@@ -9,7 +9,6 @@ use std::sync::Arc;
 use super::User;
 use super::device::{Device, Kind};
 use super::former_name::FormerNames;
-use super::name::UserName;
 use super::name_index::FullName;
 use super::naming::application::{NameDigest, digest};
 use crate::command::{AddDevice, ChangeUser, Command, Refusal};
@@ -22,8 +21,11 @@ use crate::time::Timestamp;
 /// The restrictions of all users.
 #[derive(Clone, Default)]
 pub(crate) struct Restrictions {
+    /// Those of a deleted user stay until an erasure, if they have contacts.
     pub(crate) users: OrdMap<UserId, Arc<UserRestrictions>>,
     pub(crate) former_names: FormerNames,
+    /// The end that a user had before it was brought forward, also by an import, until the user has it again.
+    pub(crate) former_ends: OrdMap<UserId, Option<Timestamp>>,
 }
 
 /// The latest decisions about one user.
@@ -31,10 +33,12 @@ pub(crate) struct Restrictions {
 pub(crate) struct UserRestrictions {
     pub(crate) removed_from: Vec<GroupId>,
     pub(crate) added_to: Vec<GroupId>,
-    /// The end date, once it has been brought forward or set again.
+    /// An end date that was set by hand, and is earlier than a former one.
     pub(crate) ends_by: Option<Timestamp>,
     /// The digests of revoked phone numbers and of replaced email addresses.
     pub(crate) former_contacts: Vec<NameDigest>,
+    /// The digests of the phone numbers that the user had when deleted.
+    pub(crate) last_phones: Vec<NameDigest>,
 }
 
 impl State {
@@ -46,7 +50,10 @@ impl State {
         if self.former_owners(name).is_empty() {
             return Ok(());
         }
-        restricted(&format!("reuse the deleted or changed name {name}"))
+        Err(Refusal::ImportRestricted(
+            format!("reuse the deleted or changed name {name}; restore that user, or add a new one by hand")
+                .into(),
+        ))
     }
 
     /// Checks that an import may add a user to `group`.
@@ -101,7 +108,10 @@ impl State {
         self.check_not_lost(user, number)?;
         let Some(record) = self.user(user) else { return Ok(()) };
         let predecessors = self.predecessors(Some(user), &record.name, &record.names);
-        if predecessors.iter().any(|owner| owner.may_have_had(&contact_digest(number))) {
+        if predecessors
+            .into_iter()
+            .any(|owner| owner.is_none_or(|id| self.has_had_phone(id, number)))
+        {
             return restricted(&format!(
                 "add {number}, which may belong to an earlier user with this name"
             ));
@@ -115,19 +125,17 @@ impl State {
         self.check_imported_phone(user, &phone.number).is_err()
     }
 
-    /// Whether `number` was revoked for `user`, or for an earlier user with the `name` or one of the `names`.
-    pub(crate) fn is_revoked_number(
-        &self,
-        user: Option<UserId>,
-        name: &UserName,
-        names: &[FullName],
-        number: &str,
-    ) -> bool {
-        if user.is_some_and(|user| self.has_lost_contact(user, number)) {
-            return true;
-        }
-        let predecessors = self.predecessors(user, name, names);
-        predecessors.iter().any(|owner| owner.former_contacts.contains(&contact_digest(number)))
+    fn has_had_phone(&self, user: UserId, number: &str) -> bool {
+        let digest = contact_digest(number);
+        let known = self.restrictions.users.get(&user);
+        self.has_lost_contact(user, number)
+            || known.is_some_and(|known| known.last_phones.contains(&digest))
+            || self.user(user).is_some_and(|user| self.phone_digests(user).contains(&digest))
+    }
+
+    fn phone_digests(&self, user: &User) -> Vec<NameDigest> {
+        let phones = self.devices_of(user).filter_map(|(_, device)| device.phone());
+        phones.map(|phone| contact_digest(&phone.number)).collect()
     }
 
     fn check_not_lost(&self, user: UserId, contact: &str) -> Result<(), Refusal> {
@@ -137,7 +145,7 @@ impl State {
         Ok(())
     }
 
-    fn has_lost_contact(&self, user: UserId, contact: &str) -> bool {
+    pub(crate) fn has_lost_contact(&self, user: UserId, contact: &str) -> bool {
         let known = self.restrictions.users.get(&user);
         known.is_some_and(|known| known.former_contacts.contains(&contact_digest(contact)))
     }
@@ -187,14 +195,26 @@ impl State {
         if !old_mail.is_empty() && contact_digest(old_mail) != contact_digest(&new.profile.mail) {
             self.remember_contact(edit.user, old_mail);
         }
-        let Some(end) = edit.change.valid_until else { return };
-        let old_end = old.profile.valid_until;
-        if end.is_some() || old_end.is_some() {
-            self.restrict(edit.user, |known| {
-                if known.ends_by.is_some() || !is_earlier(old_end, end) {
-                    known.ends_by = end;
-                }
-            });
+        if let Some(end) = edit.change.valid_until {
+            self.remember_end(edit.user, old.profile.valid_until, end);
+        }
+    }
+
+    fn remember_end(&mut self, user: UserId, old: Option<Timestamp>, new: Option<Timestamp>) {
+        if !self.remembers_restrictions() {
+            return;
+        }
+        // To set a date again is to refuse any later one.
+        let refused = if new == old { old.map(|end| end.plus_ms(1)) } else { old };
+        let former_ends = &mut self.restrictions.former_ends;
+        let former = former_ends.remove(&user).filter(|former| is_earlier(refused, *former));
+        let former = former.unwrap_or(refused);
+        let ends_by = if is_earlier(new, former) { new } else { None };
+        if ends_by.is_some() {
+            former_ends.insert(user, former);
+        }
+        if ends_by.is_some() || self.restrictions.users.contains_key(&user) {
+            self.restrict(user, |known| known.ends_by = ends_by);
         }
     }
 
@@ -217,6 +237,25 @@ impl State {
     pub(crate) fn remember_revoked(&mut self, device: &Device) {
         if let Some((user, phone)) = device.user.zip(device.phone()) {
             self.remember_contact(user, &phone.number);
+        }
+    }
+
+    pub(super) fn remember_last_phones(&mut self, id: UserId, user: &User) {
+        let phones = self.phone_digests(user);
+        if !phones.is_empty() {
+            self.restrict(id, |known| known.last_phones = phones);
+        }
+    }
+
+    /// Drops what cannot concern a namesake, once a deleted user can no longer be restored.
+    pub(crate) fn retire_restrictions(&mut self, user: UserId) {
+        self.unconfirmed.remove(&user);
+        self.restrictions.former_ends.remove(&user);
+        let Some(known) = self.restrictions.users.remove(&user) else { return };
+        let UserRestrictions { former_contacts, last_phones, .. } = Arc::unwrap_or_clone(known);
+        let kept = UserRestrictions { former_contacts, last_phones, ..Default::default() };
+        if kept != UserRestrictions::default() {
+            self.restrictions.users.insert(user, Arc::new(kept));
         }
     }
 
@@ -254,5 +293,5 @@ pub(super) fn is_earlier(end: Option<Timestamp>, other: Option<Timestamp>) -> bo
 }
 
 fn restricted(what: &str) -> Result<(), Refusal> {
-    Err(Refusal::ImportRestricted(what.into()))
+    Err(Refusal::ImportRestricted(format!("{what}; if you intend that, do it by hand").into()))
 }

@@ -121,7 +121,7 @@ impl Admin {
         let (group, record) = self.group_to_change(&state, api::EditUser::NEEDS, group)?;
         let (id, user) = self.find_visible(&state, api::EditUser::NEEDS, user)?;
         let is_done = user.is_in(&record.name) == (membership == Membership::Join);
-        if is_done && !state.rules().confirms_memberships {
+        if is_done && !state.rules().records_confirmations {
             return Ok(());
         }
         self.change(|state| {
@@ -152,7 +152,7 @@ fn membership_edit(
 ) -> Result<Command, Refusal> {
     let name = &state.group(group).ok_or(Refusal::GroupUnknown)?.name;
     let record = state.user(user).ok_or(Refusal::UserUnknown)?;
-    if record.is_in(name) == (membership == Membership::Join) && state.rules().confirms_memberships
+    if record.is_in(name) == (membership == Membership::Join) && state.rules().records_confirmations
     {
         let change = UserChange { confirmed_group: Some(name.clone()), ..UserChange::default() };
         return Ok(ChangeUser { user, change }.into());

@@ -17,13 +17,13 @@ use crate::user::profile_edit::ProfileEdit;
 pub(super) struct Confirmations {
     file: FileDigest,
     has_groups: bool,
-    /// Joining one of these takes something away.
+    /// Joining one of these takes something away. With any other, leaving does.
     strict_groups: BTreeSet<GroupId>,
 }
 
 impl Confirmations {
     pub(super) fn new(state: &State, file: FileDigest, columns: &[String]) -> Self {
-        let strict = state.groups().filter(|(_, group)| state.group_tightens_policy(&group.name));
+        let strict = state.groups().filter(|(_, group)| state.joining_only_restricts(&group.name));
         Self {
             file,
             has_groups: columns.iter().any(|column| column == "groups"),
@@ -61,14 +61,12 @@ impl Confirmations {
             }
             Narrowing::Membership(group) if self.has_groups => {
                 let name = &*state.group(group)?.name;
-                let is_listed = groups_of(row).contains(&name);
-                if !is_listed && !user.is_in(name) {
-                    edit.leave.push(name.to_owned());
-                } else if is_listed && user.is_in(name) && self.strict_groups.contains(&group) {
-                    edit.join.push(name.to_owned());
-                } else {
+                let is_strict = self.strict_groups.contains(&group);
+                if user.is_in(name) != is_strict || groups_of(row).contains(&name) != is_strict {
                     return None;
                 }
+                let groups = if is_strict { &mut edit.join } else { &mut edit.leave };
+                groups.push(name.to_owned());
             }
             Narrowing::Disabled | Narrowing::Membership(_) => return None,
         }
@@ -76,12 +74,19 @@ impl Confirmations {
     }
 }
 
-/// It covers only the cells that can confirm something. The log keeps it, so it must not depend on a password.
-pub(super) fn file_digest<'a>(rows: impl Iterator<Item = &'a ImportRow>) -> FileDigest {
-    let mut digest = Sha256::new();
-    for ImportRow { user, .. } in rows {
+/// The log keeps it, so it leaves out passwords and tokens.
+pub(super) fn file_digest<'a>(
+    columns: &[String],
+    rows: impl Iterator<Item = &'a ImportRow>,
+) -> FileDigest {
+    let mut digest = Sha256::new().chain_update(columns.join(","));
+    for ImportRow { user, phone, .. } in rows {
         digest.update([user.disabled.into()]);
-        for cell in [&user.username].into_iter().chain(&user.valid_until).chain(&user.groups) {
+        let cells = [&user.username, &user.full_name, &user.mail].into_iter();
+        let cells = cells.chain(&user.valid_until).chain(&user.language);
+        let cells = cells.chain(&user.groups).chain(&user.aliases);
+        let cells = cells.chain(user.attributes.iter().flatten().flat_map(|(_, values)| values));
+        for cell in cells.chain(phone.iter().map(|phone| &phone.number)) {
             digest.update(cell);
             digest.update([0]);
         }

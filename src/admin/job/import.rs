@@ -149,8 +149,9 @@ fn read(file: &ImportFile, rules: Rules) -> Result<Table, AdminError> {
         )
     });
     let notes = [rows.notes(), rows.doubts(), Vec::from_iter(guessed)].concat();
-    let digest = file_digest(lines.iter().filter_map(|line| line.row.as_deref().ok()));
-    Ok(Table { columns: rows.columns(), lines, notes, digest })
+    let columns = rows.columns();
+    let digest = file_digest(&columns, lines.iter().filter_map(|line| line.row.as_deref().ok()));
+    Ok(Table { columns, lines, notes, digest })
 }
 
 impl Jobs {

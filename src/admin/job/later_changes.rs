@@ -130,7 +130,7 @@ impl LaterChanges {
             UserPart::Method(_) => "hardware token",
             UserPart::Status => "status",
         };
-        Err(left(&format!("{name} changed after the job was created")))
+        Err(left(&format!("{name} changed or confirmed since the job was created")))
     }
 }
 

@@ -236,7 +236,10 @@ impl Jobs {
                     overtaken.push("end date");
                 }
                 let remark = (!overtaken.is_empty()).then(|| {
-                    format!("{} changed after the job was created", overtaken.join(" and "))
+                    format!(
+                        "{} changed or confirmed since the job was created",
+                        overtaken.join(" and ")
+                    )
                 });
                 if edit == ProfileEdit::default() {
                     return remark.map_or(Ok(None), |remark| Err(left(&remark)));

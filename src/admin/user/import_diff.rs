@@ -148,7 +148,9 @@ impl RowDifferences {
 fn check_stays_expired(user: &User, end: Option<Timestamp>) -> Result<(), Refusal> {
     let now = clock::now();
     if user.has_ended(now) && end.is_none_or(|end| end > now) {
-        return Err(Refusal::ImportRestricted("reopen an expired account".into()));
+        return Err(Refusal::ImportRestricted(
+            "reopen an expired account; set its end date by hand".into(),
+        ));
     }
     Ok(())
 }

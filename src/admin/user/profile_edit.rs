@@ -57,7 +57,8 @@ impl ProfileEdit {
         if let Some((_, date)) = &self.valid_until {
             let end = Some(user.profile.valid_until?);
             let rest = Self { valid_until: None, ..self.clone() };
-            if rest != Self::default() || *date != end_date_text(state, end) {
+            let is_same = rest == Self::default() && *date == end_date_text(state, end);
+            if !is_same || !state.rules().records_confirmations {
                 return None;
             }
             return Some(UserChange { valid_until: Some(end), ..UserChange::default() });
@@ -68,7 +69,7 @@ impl ProfileEdit {
             _ => return None,
         };
         let rest = Self { join: Vec::new(), leave: Vec::new(), ..self.clone() };
-        if rest != Self::default() || !state.rules().confirms_memberships {
+        if rest != Self::default() || !state.rules().records_confirmations {
             return None;
         }
         Some(UserChange { confirmed_group: Some(group.as_str().into()), ..UserChange::default() })

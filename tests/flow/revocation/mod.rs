@@ -89,8 +89,13 @@ fn passes(seed: u64) -> Option<usize> {
 async fn live(at: Scene, seed: u64) -> Result<usize> {
     at.begin_time_lapse().await;
     let mut world = World::create(at, seed).await.context("cannot set up")?;
+    let acts = match seed % 10 {
+        0 => &[act::ON_END_DATES],
+        3 => &[act::ON_PHONES],
+        _ => act::ALL,
+    };
     for _ in 0..ACTS {
-        world.act_at_random(act::ALL).await?;
+        world.act_at_random(acts).await?;
     }
     Ok(world.acknowledged)
 }

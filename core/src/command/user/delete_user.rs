@@ -79,8 +79,7 @@ impl Apply for DeleteUser {
             None => {
                 state.totals.last_sign_ins.remove(&id);
                 state.annotations.remove(&id);
-                state.restrictions.users.remove(&id);
-                state.unconfirmed.remove(&id);
+                state.retire_restrictions(id);
             }
         }
         state.follow_memberships(id, Some(&user));

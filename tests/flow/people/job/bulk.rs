@@ -129,7 +129,8 @@ fn an_undo_does_not_give_back_what_somebody_has_taken_away_again() {
             .done();
         }
         for (job, what) in [(&disabled, "status"), (&removed, "groups")] {
-            let refused = format!("ann refused: {what} changed after the job was created");
+            let refused =
+                format!("ann refused: {what} changed or confirmed since the job was created");
             let undone = rows(&olga.undo(job).await);
             assert_eq!(undone, [refused.as_str(), "bob changed", "cy unchanged"]);
         }
@@ -160,7 +161,10 @@ fn undo_keeps_a_later_decision_that_looks_like_the_jobs_own() {
             olga.run(&job, false).await
         };
         let expected = |what: &str| {
-            [format!("ann refused: {what} changed after the job was created"), "bob changed".into()]
+            [
+                format!("ann refused: {what} changed or confirmed since the job was created"),
+                "bob changed".into(),
+            ]
         };
         act(BulkAction::Exempt, &["ann", "bob"]).await;
         for (action, opposite, what) in [
@@ -197,7 +201,7 @@ fn undo_does_not_join_a_new_group_with_the_old_name() {
         let body = api::GroupSpec { name: "vpn-old".to_owned() };
         at.perform(api::RenameGroup { name: "vpn".to_owned(), body }).await.done();
         at.user("cy").in_groups(&["vpn"]).await;
-        let refused = "ann refused: groups changed after the job was created";
+        let refused = "ann refused: groups changed or confirmed since the job was created";
         assert_eq!(rows(&olga.undo(&job).await), [refused]);
         assert_eq!(members(&at, "vpn").await, 1);
     });

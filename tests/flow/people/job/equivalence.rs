@@ -219,7 +219,7 @@ fn prepared_unblock_keeps_a_block_that_came_after_its_preview() {
         Case::of(BulkAction::Block, "HR-1", ENDS[0]).singly(&desk, "jo").await;
         let job = Case::of(BulkAction::Unblock, "", "").prepare(&desk, "jo").await;
         Case::of(BulkAction::Block, "HR-2", "never").singly(&desk, "jo").await;
-        let refused = "jo refused: block changed after the job was created";
+        let refused = "jo refused: block changed or confirmed since the job was created";
         assert_eq!(rows(&desk.run(&job, false).await), [refused]);
     });
 }

@@ -134,7 +134,10 @@ fn neither_an_update_nor_its_undoing_overwrites_what_somebody_has_changed_since(
             desk.preview("username,full_name,groups\nann,Ann Wolf,wifi\nbob,Robert,\n").await;
         at.edit_user("bob", |edit| edit.full_name = text("Bobby")).await.done();
         let done = desk.run(&preview, true).await;
-        assert_eq!(rows(&done)[0], "bob refused: full name changed after the job was created");
+        assert_eq!(
+            rows(&done)[0],
+            "bob refused: full name changed or confirmed since the job was created"
+        );
 
         at.edit_user("ann", |edit| {
             (edit.full_name, edit.groups) = (text("Dr Ann Wolf"), texts(&["wifi", "board"]));
@@ -142,7 +145,10 @@ fn neither_an_update_nor_its_undoing_overwrites_what_somebody_has_changed_since(
         .await
         .done();
         let undone = desk.undo(&done).await;
-        assert_eq!(rows(&undone), ["ann changed: full name changed after the job was created"]);
+        assert_eq!(
+            rows(&undone),
+            ["ann changed: full name changed or confirmed since the job was created"]
+        );
         let ann = at.view("ann").await;
         assert_eq!(
             (&*ann.full_name, ann.groups.join(" ")),

@@ -25,6 +25,12 @@ async fn delete(at: &Scene, name: &str) {
     at.perform(api::DeleteUser { user: name.to_owned(), query: Default::default() }).await.done();
 }
 
+async fn sync_phones(at: &Scene) {
+    let rule = api::RuleSpec { phones: vec!["mobile".to_owned()], ..Default::default() };
+    let body = api::SourceEdit { rules: Some(vec![rule]), ..Default::default() };
+    at.perform(api::EditSource { name: "idp".to_owned(), body }).await.done();
+}
+
 #[test]
 fn unchanged_file_gives_back_no_group_end_date_or_phone_unless_it_overwrites() {
     flow(async |at| {
@@ -144,6 +150,70 @@ fn undo_and_an_older_file_keep_an_end_date_that_was_set_again() {
         assert_eq!(desk.import(FILE, true).await.counts.refused, 1);
         assert_eq!(desk.undo(&shortened).await.counts.refused, 1);
         assert_eq!(at.view("ann").await.valid_until.as_deref(), Some("2098-01-31"));
+    });
+}
+
+#[test]
+fn file_extends_an_end_date_after_an_undo_but_not_one_that_was_set_again_or_in_part() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        let file = |date: &str| format!("username,valid_until\nann,{date}\n");
+        let shorten = async || {
+            let body = json!({
+                "action": "set-end-date", "users": ["ann"], "options": { "until": "2090-01-31" }
+            });
+            let body = serde_json::from_value(body).expect("the API has these fields");
+            let job = at.perform_as(&desk.secret, api::PrepareBulkAction { body }).await.done();
+            desk.run(&job, false).await
+        };
+        desk.import(&file("2095-01-31"), false).await;
+        desk.undo(&shorten().await).await;
+        assert_eq!(desk.import(&file("2096-01-31"), true).await.counts.changed, 1);
+
+        desk.import(&file("2092-01-31"), true).await;
+        edit(&at, "ann", json!({ "valid_until": "2093-01-31" })).await;
+        assert_eq!(desk.import(&file("2096-01-31"), true).await.counts.refused, 1);
+
+        let first = shorten().await;
+        shorten().await;
+        assert_eq!(desk.undo(&first).await.counts.refused, 1);
+    });
+}
+
+#[test]
+fn file_confirms_no_removal_from_a_stricter_group() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        desk.import(FILE, false).await;
+        let strict = vec!["vpn: app".into()];
+        at.client_with("gate", |policy| policy.second_factor_of = Some(strict)).await;
+        let mistake = desk.act(BulkAction::Leave, &["ann"]).await;
+        desk.import("username,groups\nann,\n", true).await;
+        assert_eq!(rows(&desk.undo(&mistake).await), ["ann changed"]);
+    });
+}
+
+#[test]
+fn phone_revoked_before_or_after_a_rename_does_not_pass_on_with_the_name() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        let client = ScimClient::connect(&at, "idp").await;
+        sync_phones(&at).await;
+        let phones = json!([{ "type": "mobile", "value": "+491712345678" }]);
+        let kim = |id: &str| json!({ "userName": "kim", "externalId": id, "phoneNumbers": phones });
+        let leaver = client.add("/Users", kim("first")).await;
+        at.revoke_first_device("kim").await;
+        client.expect(204, &format!("DELETE /Users/{leaver}"), Value::Null).await;
+        client.add("/Users", kim("second")).await;
+        let file = "username,phone\nkim,+491712345678\nann,+491712345678\n";
+
+        desk.import("username,phone\nann,+491712345678\n", false).await;
+        edit(&at, "ann", json!({ "username": "ann.old" })).await;
+        at.revoke_first_device("ann.old").await;
+        client.add("/Users", json!({ "userName": "ann", "phoneNumbers": phones })).await;
+
+        assert_eq!(desk.import(file, true).await.counts.refused, 2);
+        assert!(at.view("kim").await.devices.is_empty() && at.view("ann").await.devices.is_empty());
     });
 }
 
@@ -281,9 +351,7 @@ fn source_gives_back_no_revoked_phone(is_deleted: bool) {
             delete(&at, "ann").await;
         }
         let client = ScimClient::connect(&at, "idp").await;
-        let rule = api::RuleSpec { phones: vec!["mobile".to_owned()], ..Default::default() };
-        let body = api::SourceEdit { rules: Some(vec![rule]), ..Default::default() };
-        at.perform(api::EditSource { name: "idp".to_owned(), body }).await.done();
+        sync_phones(&at).await;
         let ann = |number| json!({ "userName": "ann", "phoneNumbers": [{ "type": "mobile", "value": number }] });
         let id = client.add("/Users", ann("+491712345678")).await;
         assert!(at.view("ann").await.devices.is_empty());

@@ -63,11 +63,19 @@ enum Cell {
 
 /// A file changes the account with one username. It never means a mere email address.
 pub(super) async fn update(world: &mut World) -> Result<Intent> {
-    let name = if world.random.bool() { world.some_name() } else { world.pick_user()?.name };
     let mut cells = ["", ADMITTING_GROUP, RESTRICTING_GROUP].map(Cell::Groups).to_vec();
     cells.extend(End::ALL.map(Cell::End));
     cells.push(Cell::Disabled);
-    let cell = world.pick(&cells)?;
+    update_one_of(world, &cells).await
+}
+
+pub(super) async fn update_end_date(world: &mut World) -> Result<Intent> {
+    update_one_of(world, &End::ALL.map(Cell::End)).await
+}
+
+async fn update_one_of(world: &mut World, cells: &[Cell]) -> Result<Intent> {
+    let name = if world.random.bool() { world.some_name() } else { world.pick_user()?.name };
+    let cell = world.pick(cells)?;
     let (column, value) = match cell {
         Cell::Groups(groups) => ("groups", groups.to_owned()),
         Cell::Disabled => ("disabled", "yes".to_owned()),
@@ -148,17 +156,18 @@ fn is_named(user: &User, name: &str) -> bool {
 }
 
 pub(super) async fn bulk(world: &mut World) -> Result<Intent> {
+    let actions =
+        ["disable", "enable", "block", "unblock", "join", "leave", "delete", "set-end-date"];
+    let action = world.pick(&actions)?;
+    bulk_action(world, action).await
+}
+
+pub(super) async fn bulk_end_date(world: &mut World) -> Result<Intent> {
+    bulk_action(world, "set-end-date").await
+}
+
+async fn bulk_action(world: &mut World, action: &str) -> Result<Intent> {
     let users = [world.pick_user()?, world.pick_user()?];
-    let action = world.pick(&[
-        "disable",
-        "enable",
-        "block",
-        "unblock",
-        "join",
-        "leave",
-        "delete",
-        "set-end-date",
-    ])?;
     let mut body = json!({ "action": action, "users": [users[0].name, users[1].name] });
     let group = world.pick(&[ADMITTING_GROUP, RESTRICTING_GROUP])?;
     let end = world.pick(&[End::Future, End::Never])?;

@@ -107,3 +107,26 @@ const OF_TIME: &[Act] = acts![node::wait, node::maintain];
 
 pub(super) const WITHOUT_TIME: &[&[Act]] = &[ON_ACCOUNTS, OTHERS];
 pub(super) const ALL: &[&[Act]] = &[ON_ACCOUNTS, OTHERS, OF_TIME];
+
+/// A fault about one kind of record needs several acts in order, which a history of all acts seldom has.
+pub(super) const ON_END_DATES: &[Act] = acts![
+    end_date::set,
+    job::bulk_end_date,
+    job::update_end_date,
+    job::undo,
+    job::intrude,
+    job::revert,
+];
+pub(super) const ON_PHONES: &[Act] = acts![
+    phone::add,
+    phone::add,
+    phone::revoke,
+    phone::import_export,
+    phone::import_table,
+    phone::import_table,
+    account::add,
+    account::rename,
+    account::delete,
+    account::replace,
+    account::restore,
+];

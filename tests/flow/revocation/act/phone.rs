@@ -1,4 +1,4 @@
-//! Phones come and go, and old files name their few numbers.
+//! Phones come and go, and old files name their number.
 
 use std::collections::BTreeSet;
 
@@ -49,7 +49,7 @@ pub(super) fn note_deletion(world: &mut World, user: UserId) {
 }
 
 pub(super) async fn import_export(world: &mut World) -> Result<Intent> {
-    let owner = world.some_name();
+    let owner = world.pick_user()?.name;
     let serial = u32::try_from(world.next_number())?;
     let info = &["phone: '+491712345678'"];
     let token = Token { kind: "sms", info, ..Token::hotp(serial, &owner, 0) };
@@ -60,7 +60,7 @@ pub(super) async fn import_export(world: &mut World) -> Result<Intent> {
 }
 
 pub(super) async fn import_table(world: &mut World) -> Result<Intent> {
-    let table = format!("username,phone\n{},{NUMBER}\n", world.some_name());
+    let table = format!("username,phone\n{},{NUMBER}\n", world.pick_user()?.name);
     job::update_with(world, &table).await?;
     check_none_returned(world)
 }

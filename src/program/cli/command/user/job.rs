@@ -139,7 +139,10 @@ pub(super) fn carry_out(
     }
     let JobCounts { refused, unchanged, changed, .. } = preview.counts;
     let count = if preview.action.is_some() { preview.total } else { changed };
-    let summary = format!("{count} to change, {unchanged} unchanged, {refused} to skip");
+    let mut summary = format!("{count} to change, {unchanged} unchanged, {refused} to skip");
+    if preview.to_confirm > 0 {
+        summary += &format!(", {} to confirm an earlier restriction", preview.to_confirm);
+    }
     preview.notes.iter().for_each(|note| print_note(note));
     if is_dry_run || count + preview.to_confirm == 0 {
         cancel()?;
