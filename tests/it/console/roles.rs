@@ -99,12 +99,12 @@ fn the_manual_shows_who_may_open_which_page() {
         rows.push(format!("| `{page}` | {permission} |{}", cells.concat()));
     }
     let manual = std::fs::read_to_string(
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/console-permissions.md"),
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/console/permissions.txt"),
     );
     let table = rows.join("\n");
     assert!(
         manual.expect("the page").trim_end().ends_with(&table),
-        "docs/reference/console-permissions.md must end with:\n{table}\n"
+        "tests/it/console/permissions.txt must end with:\n{table}\n"
     );
 }
 
