@@ -104,7 +104,9 @@ impl State {
         // A confirmation lapses if the user gets a role, and an owner must then be asked.
         let is_listed = self.candidate(id, user, person).is_some_and(|it| match it.decision {
             Some(LinkDecision::Link(linking)) => linking.covers(self, user),
-            Some(LinkDecision::Separate) | None => true,
+            Some(LinkDecision::Separate) => true,
+            // An administrator must decide by the person's present names.
+            None => *it == LinkCandidate::new(person),
         });
         (!is_listed).then(|| (user, LinkCandidate::new(person)))
     }

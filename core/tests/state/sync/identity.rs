@@ -81,6 +81,17 @@ fn second_domain_does_not_link_by_the_account_name() {
 }
 
 #[test]
+fn waiting_pair_shows_the_present_name_of_its_person() {
+    let mut replica = with_max();
+    replica.run(crowd([1]));
+    for domain in ["lab", "plant"] {
+        replica.run_source(LAB, vec![person_of(domain, 2, "max")]);
+        let (_, pair) = replica.state.link_candidates(LAB).next().expect("a pair");
+        assert!(pair.name.contains(domain), "{pair:?}");
+    }
+}
+
+#[test]
 fn former_leaver_is_linked_only_after_a_confirmation() {
     let mut replica = with_max();
     replica.run(vec![person(1, "max")]);
