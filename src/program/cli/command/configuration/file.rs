@@ -11,7 +11,7 @@ use watchword_api::{
 };
 
 use crate::cli::Failure;
-use crate::cli::terminal::input::{read_file, read_private_text, read_text};
+use crate::cli::terminal::input::{read_file, read_private_text, read_secret, read_text};
 use crate::config::invisible;
 
 const SETTINGS: &str = "settings";
@@ -253,12 +253,15 @@ fn read_referenced(path: &[String], file: &Path) -> Result<String, String> {
         let content = read_file(file).map_err(|error| format!("{}: {error}", file.display()))?;
         return picture_uri(&content).ok_or_else(|| "not a PNG or SVG image".to_owned());
     }
-    let text = if is_secret(path, "any text") {
-        read_private_text(file).map(|text| text.to_string())
-    } else {
-        read_text(file)
-    };
+    let text = if is_secret(path, "any text") { read_secret_or_key(file) } else { read_text(file) };
     text.map_err(|Failure(reason)| reason)
+}
+
+/// A provider's key in PEM or JSON has several lines. Any other secret is read as by `--secret-file`.
+fn read_secret_or_key(file: &Path) -> Result<String, Failure> {
+    let text = read_private_text(file)?;
+    let is_key = text.contains("PRIVATE KEY-----");
+    if is_key { Ok(text.to_string()) } else { read_secret(file) }
 }
 
 /// Whether `text` would be a secret in the field at `path`.
@@ -292,6 +295,17 @@ mod tests {
         let path = directory.path().join("cluster.toml");
         std::fs::write(&path, text).expect("written");
         ConfigurationFile::read(&path).map(|(_, it)| it).map_err(|Failure(reason)| reason)
+    }
+
+    #[test]
+    fn secret_is_the_first_line_of_its_file_and_a_key_is_all_of_it() {
+        let key = "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----";
+        for (content, expected) in [("swordfish\r\nfor the VPN\r\n", "swordfish"), (key, key)] {
+            let file = tempfile::NamedTempFile::new().expect("a private file");
+            std::fs::write(&file, content).expect("written");
+            let path = ["providers", "any", "password"].map(str::to_owned);
+            assert_eq!(read_referenced(&path, file.path()).as_deref(), Ok(expected));
+        }
     }
 
     proptest! {
