@@ -61,7 +61,7 @@ export WATCHWORD_CONFIG=$dir/watchword.toml
 node=$!
 trap 'kill "$node"; wait "$node" || true; rm -r "$dir"' EXIT
 for _ in $(seq 50); do "$program" status >status.log 2>&1 && break || sleep 0.2; done
-"$program" client add sdk contract >client.log
+"$program" application add sdk contract >client.log
 # The list has the permissions of each role.
 mapfile -t permissions < <("$program" role list | grep "^ *$role " | grep -oE '[a-z]+\.[a-z]+|backup' | sed 's/^/--permission=/')
 key=$("$program" key add contract "${permissions[@]}")
@@ -73,7 +73,7 @@ for operation in remove_application remove_key end_session sign_out drain_node t
   left_out+=("--exclude-operation-id=$operation")
 done
 # The document is taken as it is served. A request may also have `null` for an absent field, as released programs
-# send it (docs/reference/api.md), so such a request is not expected to be refused.
+# send it (docs/api/rest-api.md), so such a request is not expected to be refused.
 cat >hooks.py <<'END'
 import schemathesis
 

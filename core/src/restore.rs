@@ -92,6 +92,7 @@ impl State {
         host_name: &str,
         site: Option<&str>,
     ) -> Result<(), Refusal> {
+        self.require(|rules| rules.has_sites)?;
         name.map(check_node_name).transpose()?;
         let site = site.map(site_name).transpose()?;
         let name = name.map(Into::into).or_else(|| self.nodes.default_name(host_name, FOUNDER));

@@ -70,6 +70,11 @@ impl Shift {
 }
 
 impl State {
+    /// Whether the time can be put back. That may be needed before [outdated](Self::is_outdated) data can be raised.
+    pub fn can_correct_time(&self) -> bool {
+        self.rules().corrects_time
+    }
+
     /// Puts the time back to `now`, if the latest entry is more than [`TIME_AHEAD_MS`] ahead of it.
     pub fn correct_time(&mut self, now: Timestamp) {
         let by_ms = self.time.ms_since(now);

@@ -8,6 +8,7 @@ use futures::FutureExt;
 use tokio_util::sync::CancellationToken;
 use watchword_base::compiled_here;
 
+use crate::cluster::outdated::DataUpgrader;
 use crate::metrics::SourceGauges;
 use crate::{
     Admin, Campaigner, Disconnector, Fingerprinter, HttpsServed, Reporter, UpgradeFinisher,
@@ -65,6 +66,11 @@ impl Admin {
     /// This node's part in finishing an upgrade that nobody finishes.
     pub fn upgrade_finisher(&self) -> UpgradeFinisher {
         UpgradeFinisher::new(self.replica.clone())
+    }
+
+    /// What upgrades outdated data. Nothing else may run before it has returned.
+    pub fn data_upgrader(&self) -> DataUpgrader {
+        DataUpgrader::new(self.replica.clone())
     }
 
     /// Reads the jobs that this node had before its restart, and removes those that have expired.

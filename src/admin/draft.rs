@@ -186,8 +186,7 @@ impl Admin {
         Ok((admin, draft))
     }
 
-    /// Makes all changes of `work`, or none. Before the feature level has transactions, it tries
-    /// them all first.
+    /// Makes all changes of `work`, or none.
     pub(crate) async fn all_or_nothing<'a>(
         &self,
         work: impl Fn(Self) -> BoxFuture<'a, Result<(), AdminError>> + Send + Sync,
@@ -195,15 +194,11 @@ impl Admin {
         let mut tries = 1;
         loop {
             let state = self.state().await?;
-            let has_transactions = state.rules().has_transactions;
-            if has_transactions && self.context.is_repeated(&state) {
+            if self.context.is_repeated(&state) {
                 break;
             }
             let (admin, draft) = self.with_draft(state)?;
             work(admin).await?;
-            if !has_transactions {
-                return work(self.clone()).await;
-            }
             match self.commit(&draft, FileRecords::default()).await {
                 Err(AdminError::Conflict(_)) if tries < TRIES_MAX => tries += 1,
                 committed => break committed?,

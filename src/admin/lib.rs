@@ -360,17 +360,13 @@ impl Admin {
         if !self.is_applying_file {
             self.cluster.look(|state| check_group_names(state, &command))?;
         }
-        let preview = self.preview(&command);
-        if let Some(change) = &preview {
-            self.check_owner_remains(&command, change).await?;
+        if let Some(change) = self.preview(&command) {
+            self.check_owner_remains(&command, &change).await?;
         }
         let is_signed = matches!(command, Command::Change(_));
         done(self.until_known(is_signed, || self.cluster.propose(command.clone())).await?)?;
         self.context.count();
-        match &preview {
-            Some(change) => self.make_up_for(change).await,
-            None => Ok(()),
-        }
+        Ok(())
     }
 
     /// See [`Replica::until_known`].

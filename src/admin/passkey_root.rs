@@ -8,7 +8,6 @@ use watchword_api::{self as api, PasskeyModelView, PasskeyRootView, aaguid_text}
 use watchword_base::clock::rfc3339;
 use watchword_base::{clock, compiled_here};
 use watchword_core::command::{RecordVersion, SetAttestationRoots};
-use watchword_core::limits::ATTESTATION_ROOTS_V4_MAX;
 use watchword_core::sha256::sha256;
 use watchword_core::state::State;
 use watchword_core::user::strength::PasskeyModel;
@@ -27,7 +26,6 @@ impl Handler<api::ListPasskeyRoots> for Admin {
 #[compiled_here]
 impl Handler<api::AddPasskeyRoots> for Admin {
     async fn handle(&self, op: api::AddPasskeyRoots) -> Result<Vec<PasskeyRootView>, AdminError> {
-        self.state().await?.require(|rules| rules.grades_passkeys)?;
         let text = op.body.certificate.trim().as_bytes();
         // The lines around PEM's blocks are no base64.
         let file = BASE64.decode(text).unwrap_or_else(|_| text.to_vec());
@@ -39,9 +37,6 @@ impl Handler<api::AddPasskeyRoots> for Admin {
                 if !roots.contains(root) {
                     roots.push(root.clone());
                 }
-            }
-            if roots.len() > ATTESTATION_ROOTS_V4_MAX {
-                state.require(|rules| rules.explains_attestation)?;
             }
             Ok((RecordVersion::attestation_roots(state), SetAttestationRoots { roots }.into()))
         })
@@ -56,7 +51,6 @@ impl Handler<api::RemovePasskeyRoot> for Admin {
         // Other tools write fingerprints in capitals, with colons.
         let wanted = op.fingerprint.trim().replace(':', "").to_ascii_lowercase();
         self.change(|state| {
-            state.require(|rules| rules.grades_passkeys)?;
             let mut roots = state.attestation_roots().to_vec();
             roots.retain(|root| HEXLOWER.encode(&sha256(root)) != wanted);
             if roots.len() == state.attestation_roots().len() {

@@ -20,7 +20,7 @@ impl Admin {
         for _ in 0..TRIES_MAX {
             let state = self.state().await?;
             let (seen, command) = make(&state)?;
-            match self.propose(guarded(&state, seen, command)).await {
+            match self.propose(guarded(seen, command)).await {
                 Err(AdminError::Refused(Refusal::ChangedMeanwhile)) => {}
                 made => return made,
             }
@@ -29,11 +29,7 @@ impl Admin {
     }
 }
 
-/// A command that is carried out only if the record is still as it was `seen`. Nodes of the first
-/// release do not know such commands.
-pub(super) fn guarded(state: &State, seen: RecordVersion, command: Command) -> Command {
-    match state.rules().guards_changes {
-        true => IfUnchanged { seen, command: Box::new(command) }.into(),
-        false => command,
-    }
+/// A command that is carried out only if the record is still as it was `seen`.
+pub(super) fn guarded(seen: RecordVersion, command: Command) -> Command {
+    IfUnchanged { seen, command: Box::new(command) }.into()
 }

@@ -32,8 +32,6 @@ use watchword_delivery::{Webhook, is_mail_address};
 const CLOCK_LIMIT: &str = "clock.error_seconds_max";
 /// The setting that names the site of the leader.
 const PREFERRED_SITE: &str = "cluster.preferred_site";
-/// The time zones that 1.0 does not know.
-const NEW_TIME_ZONES: [&str; 1] = ["America/Coyhaique"];
 
 /// New values by their keys. `None` is the default.
 type SettingValues = Vec<(Arc<str>, Option<Value>)>;
@@ -365,17 +363,9 @@ impl Admin {
         }
         check_passkey_origins(settings, &changes)?;
         check_enrolment_networks(&changes)?;
-        for (key, value) in &changes {
+        for (key, _) in &changes {
             let Ok(row) = Setting::find(key) else { continue };
             state.check_setting_level(row)?;
-            if value.iter().any(|value| row.is_long_url(value)) {
-                state.require(|rules| rules.takes_long_urls)?;
-            }
-            if &**key == "user.time_zone"
-                && matches!(value, Some(Value::Text(zone)) if NEW_TIME_ZONES.contains(&&**zone))
-            {
-                state.require(|rules| rules.knows_new_time_zones)?;
-            }
         }
         check_preferred_site(state.nodes(), &changes)?;
         Ok(Some(changes))

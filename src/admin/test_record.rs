@@ -13,15 +13,8 @@ const NAME_CHARACTERS_MAX: usize = 60;
 impl Admin {
     /// Checks that the caller may make `test`, and records it once all nodes can apply that.
     pub(crate) async fn note_test(&self, test: NoteTest) -> Result<(), AdminError> {
-        let state = self.state().await?;
-        let is_recorded = match test {
-            NoteTest::Phone(_) | NoteTest::Provider(_) => state.rules().records_tests,
-            NoteTest::SignIn { .. } | NoteTest::Directory { .. } => {
-                state.rules().records_sign_in_tests
-            }
-        };
-        let command = Command::from(test);
-        if is_recorded { self.propose(command).await } else { self.check(&state, &command) }
+        self.follow_data_key().await?;
+        self.propose(Command::from(test)).await
     }
 }
 

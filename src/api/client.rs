@@ -224,7 +224,7 @@ mod tests {
         );
         assert_eq!(sent(&AcceptTime {}), "POST …/clock {}");
         let local = TransferOwnLeadership { body: crate::LeaderView { leader: Some(2) } };
-        assert_eq!(sent(&local), r#"POST /v1/transfer {"leader":2}"#);
+        assert_eq!(sent(&local), r#"POST /transfer {"leader":2}"#);
     }
 
     #[test]

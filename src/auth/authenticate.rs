@@ -8,6 +8,7 @@ use std::sync::Arc;
 use smol_str::SmolStr;
 use tokio::time::timeout_at;
 use watchword_base::{clock, compiled_here};
+use watchword_cluster::ReadError;
 use watchword_core::command::{Conclude, Decision, Finding, FollowUp, LoginClaim};
 use watchword_core::id::UserId;
 use watchword_core::limits::{TEXT_BYTES_MAX, USER_NAME_BYTES_MAX};
@@ -40,6 +41,9 @@ impl Logins {
     /// makes the client ask another node.
     #[compiled_here]
     pub async fn authenticate(&self, mut request: Request) -> Result<Outcome, Error> {
+        if self.cluster.look(State::is_outdated) {
+            return Err(ReadError::Lagging.into());
+        }
         self.admit(&request)?;
         let (id, until) = (request.id, tokio::time::Instant::now() + request.timeout);
         let logins = self.clone();
@@ -276,7 +280,7 @@ impl Logins {
             }
         };
         let Observed { entrance, typed } = *request.observed();
-        let node = self.cluster.look(|state| state.rules().knows_gateways).then(|| self.node());
+        let node = Some(self.node());
         let gateway_session = match (&request.gateway_session, user) {
             (Some(description), Some(user)) => {
                 Some(self.cluster.look(|state| with_proven_names(state, description, user)))
@@ -327,10 +331,7 @@ impl Logins {
     /// What this node will ask for in place of a refusal. `passcode`: whether it asks a user who cannot
     /// be reached for a token's passcode.
     pub(crate) fn follow_up(&self, request: &Request, passcode: bool) -> FollowUp {
-        match self.cluster.look(|state| state.rules().awaits_follow_ups) {
-            true => FollowUp { new_pin: request.takes_challenge(), passcode, other_claim: false },
-            false => FollowUp::default(),
-        }
+        FollowUp { new_pin: request.takes_challenge(), passcode, other_claim: false }
     }
 
     /// The outcome to answer with. `reply_attributes` are the attributes for the reply, if this

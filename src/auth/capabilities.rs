@@ -6,7 +6,6 @@ use watchword_cluster::ProposeError;
 use watchword_core::client::{GatewayMark, RadiusCapabilities};
 use watchword_core::command::{LearnClient, LearnServer, LoginOrigin};
 use watchword_core::id::{ClientId, DirectoryId};
-use watchword_core::state::State;
 
 use crate::Logins;
 
@@ -27,9 +26,7 @@ impl Logins {
         if self.alone().is_some() {
             return Ok(());
         }
-        let rules = self.cluster.look(State::rules);
-        let gateway = if rules.learns_by_gateway { gateway } else { 0 };
-        let origin = rules.learns_by_address.then_some(LoginOrigin { revision, address });
+        let origin = Some(LoginOrigin { revision, address });
         self.cluster
             .propose(LearnClient { client, capabilities, origin, gateway }.into())
             .await

@@ -216,9 +216,7 @@ impl Logins {
         client: ClientId,
         address: &str,
     ) -> Result<Vec<u8>, Error> {
-        // Nodes of 1.0 cannot read such a token.
-        let is_carried = (1..=ADDRESS_BYTES_MAX).contains(&address.len())
-            && self.cluster.look(|state| state.rules().keeps_evidence);
+        let is_carried = (1..=ADDRESS_BYTES_MAX).contains(&address.len());
         let sealed = if is_carried {
             seal_content(&self.keys, client, &(token, address))
         } else {

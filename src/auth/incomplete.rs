@@ -91,10 +91,8 @@ impl Logins {
         };
         let Asker::Client(client) = request.asker else { return };
         // The log ends a push, an SMS or a call by itself. A fork's attempts have other numbers.
-        let needs_note = self.cluster.look(|state| {
-            state.rules().records_incomplete_logins
-                && state.open_challenges().of_request(request.id).is_none()
-        });
+        let needs_note =
+            self.cluster.look(|state| state.open_challenges().of_request(request.id).is_none());
         if !needs_note || self.cluster.is_fork() {
             return;
         }

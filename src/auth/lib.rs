@@ -268,7 +268,7 @@ impl Logins {
 
     /// Whether this side can commit decisions now. [`Logins::serves`] asks both.
     pub fn is_ready(&self) -> bool {
-        self.cluster.is_ready()
+        self.cluster.is_ready() && !self.cluster.look(State::is_outdated)
     }
 
     /// Whether this node can decide logins now: with the cluster, or alone as a deputy.

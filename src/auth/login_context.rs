@@ -57,8 +57,6 @@ pub(crate) struct LoginContext<'a> {
     pub(crate) is_budget_spent: bool,
     /// See [`State::compares_blindly`].
     pub(crate) compares_blindly: bool,
-    /// The rule of the feature level.
-    pub(crate) has_smart_lockout: bool,
     pub(crate) guards_first_method: bool,
     /// Which time steps are valid.
     pub(crate) drift_rule: DriftRule,
@@ -168,7 +166,6 @@ impl<'a> UserLookup<'a> {
             access_pass: access_pass.map(|pass| pass.digest),
             is_budget_spent,
             compares_blindly: state.compares_blindly(id),
-            has_smart_lockout: state.rules().has_smart_lockout,
             guards_first_method: state.rules().guards_first_method,
             drift_rule: state.drift_rule(),
             marks_inputs: state.marks_inputs() && !matches!(request.asker, Asker::Trial(_)),
@@ -240,11 +237,9 @@ impl LoginContext<'_> {
         }
     }
 
-    /// Tells `apply` more about the typed text, if the feature level can store that.
+    /// Tells `apply` more about the typed text.
     pub(crate) fn note_typed(&self, typed: Typed) {
-        if self.has_smart_lockout {
-            self.request.observed().typed = typed;
-        }
+        self.request.observed().typed = typed;
     }
 
     /// Notes that digits which count as part of the password were compared with the user's codes.
@@ -321,13 +316,9 @@ fn asks_in_vain(state: &State, device: &Device) -> bool {
             || device.phone().is_some_and(|phone| phone.contact == Contact::Reply))
 }
 
-/// The proof of a first factor that the client has checked. From feature level 2 on, it says
-/// whether the client has signed the name.
-pub(crate) fn client_proof(state: &State, request: &Request) -> FirstProof {
-    match request.is_signed && state.rules().distrusts_unsigned_names {
-        true => FirstProof::Signed,
-        false => FirstProof::Client,
-    }
+/// The proof of a first factor that the client has checked. It says whether the client has signed the name.
+pub(crate) fn client_proof(request: &Request) -> FirstProof {
+    if request.is_signed { FirstProof::Signed } else { FirstProof::Client }
 }
 
 /// Whether typed text proves the same with both versions of a device. With an app it never proves

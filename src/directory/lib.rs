@@ -370,13 +370,13 @@ impl Directories {
 
     /// Whether [`Self::follow`] has read the present dictionaries of `state`.
     pub fn follows(&self, state: &State) -> bool {
-        self.secrets().0 == dictionaries_of(state)
+        self.secrets().0 == Some(state.dictionaries_revision())
     }
 
     /// Reads the dictionaries of `state`. They define which attributes RADIUS servers encrypt. This
     /// may take milliseconds.
     pub fn follow(&self, state: &State) {
-        let revision = dictionaries_of(state);
+        let revision = Some(state.dictionaries_revision());
         let secrets = match revision {
             Some(_) => {
                 let texts = state.dictionaries().map(|(name, one)| (&**name, &*one.text));
@@ -639,12 +639,6 @@ pub fn checks_at_once(directory: &Directory) -> u64 {
         DirectoryKind::Radius(_) => radius::IN_FLIGHT_MAX as u64,
         DirectoryKind::Winbind(winbind) => winbind.helpers.into(),
     }
-}
-
-/// The revision of the dictionaries. `None` before feature level 2: nodes of the first release
-/// would send decrypted attributes in the clear.
-fn dictionaries_of(state: &State) -> Option<u64> {
-    state.rules().reencrypts_attributes.then(|| state.dictionaries_revision())
 }
 
 /// Converts a password for a server that expects UTF-8. RADIUS servers get the bytes that the

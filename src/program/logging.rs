@@ -13,30 +13,6 @@ use watchword_base::output::{escaped, json};
 
 use crate::config::{LogConfig, LogFormat};
 
-/// The module names of the first release, and the present ones, so that old filters in the nodes'
-/// files still work. A filter applies to all names that begin with it, so one old name can stand
-/// for two new ones.
-const RENAMED: [(&str, &str); 18] = [
-    ("watchword::admin", "watchword_admin"),
-    ("watchword::auth", "watchword_auth"),
-    ("watchword::backup", "watchword_admin::backup_file"),
-    ("watchword::certificate", "watchword_keys::certificate"),
-    ("watchword::clock", "watchword_base::clock"),
-    ("watchword::delivery", "watchword_delivery"),
-    ("watchword::directory", "watchword_directory"),
-    ("watchword::error_chain", "watchword_base::error_chain"),
-    ("watchword::https", "watchword_front_web"),
-    ("watchword::identity", "watchword_keys::identity"),
-    ("watchword::keys", "watchword_keys"),
-    ("watchword::pki", "watchword_keys::pki"),
-    ("watchword::possession", "watchword_keys::proof_of_possession"),
-    ("watchword::radius", "watchword_radius"),
-    ("watchword::radius", "watchword_front_radius"),
-    ("watchword::radius_front", "watchword_front_radius"),
-    ("watchword::random", "watchword_base::random"),
-    ("watchword::throttle", "watchword_base::log_throttle"),
-];
-
 /// Replaces the present filter.
 type FilterHandle = Box<dyn Fn(EnvFilter) -> Result<(), reload::Error> + Send + Sync>;
 
@@ -69,7 +45,8 @@ impl Level {
         let quiet = "openraft=error,openraft::raft=off,openraft::core::heartbeat=off";
         // The libraries for SMS and calls log whole messages, with phone numbers and passcodes.
         let private = "rsipstack=off,rusmppc=off,rusmpp=off";
-        let level = with_present_names(&config.level);
+        // The library treats a level after a blank as the name of a module.
+        let level = Vec::from_iter(config.level.split(',').map(str::trim)).join(",");
         let filter = EnvFilter::try_new(format!("{quiet},{private},{level}")).ok();
         let filter = filter.filter(|_| says_something(&config.level));
         filter.map(Self).ok_or_else(|| LevelError { level: config.level.clone() })
@@ -152,27 +129,11 @@ fn says_something(level: &str) -> bool {
     filters().any(is_level) || (filters().next().is_some() && filters().all(names_module))
 }
 
-/// Replaces old module names in the filters of `level`.
-fn with_present_names(level: &str) -> String {
-    let renamed = |filter: &str| {
-        // The library treats a level after a blank as the name of a module.
-        let filter = filter.trim();
-        let present = RENAMED.iter().filter_map(|(former, present)| {
-            let rest = filter.strip_prefix(former)?;
-            (rest.is_empty() || rest.starts_with([':', '=', '[']))
-                .then(|| format!("{present}{rest}"))
-        });
-        let present: Vec<_> = present.collect();
-        if present.is_empty() { filter.to_owned() } else { present.join(",") }
-    };
-    level.split(',').map(renamed).collect::<Vec<_>>().join(",")
-}
-
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
 
-    use super::{EscapedFields, EscapedJson, Level, with_present_names};
+    use super::{EscapedFields, EscapedJson, Level};
     use crate::config::LogConfig;
 
     #[test]
@@ -202,7 +163,6 @@ mod tests {
             "off",
             "info,watchword_front_radius=debug",
             "info,hyper",
-            "watchword::radius=debug",
             "watchword",
         ] {
             assert!(is_one(level), "{level}");
@@ -218,24 +178,6 @@ mod tests {
             "info,watchword=warning",
         ] {
             assert!(!is_one(level), "{level}");
-        }
-    }
-
-    #[test]
-    fn a_filter_of_the_first_release_means_the_same_part() {
-        for (written, meant) in [
-            ("info", "info"),
-            ("watchword=debug, info ", "watchword=debug,info"),
-            (
-                "warn, watchword::radius=debug",
-                "warn,watchword_radius=debug,watchword_front_radius=debug",
-            ),
-            ("watchword::radius_front::client=trace", "watchword_front_radius::client=trace"),
-            ("watchword::https[request]=debug,info", "watchword_front_web[request]=debug,info"),
-            ("watchword=debug,watchword::node=warn", "watchword=debug,watchword::node=warn"),
-            ("watchword::administration=debug", "watchword::administration=debug"),
-        ] {
-            assert_eq!(with_present_names(written), meant);
         }
     }
 }

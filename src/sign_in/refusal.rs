@@ -10,10 +10,7 @@ use watchword_base::log_throttle;
 use crate::error_page::PageError;
 use crate::visitor::Visitor;
 
-/// The field of a step that nodes of earlier releases do not know.
-const PAGE_FIELD: &str = "page";
-
-/// For an error without a code, as all are from nodes before 1.0.0, and for a code without a text.
+/// For an error without a code, and for a code without a text.
 const ANY_REFUSAL: &str =
     english("We could not complete your request. Try again, or contact your help desk.");
 
@@ -42,7 +39,7 @@ impl Visitor {
             ProblemKind::NotFound => PageError::NotFound(self.refusal_reason(problem)),
             _ => PageError::Refused {
                 reason: self.refusal_reason(problem),
-                field: field(problem),
+                field: problem.field(),
                 code: problem.code,
             },
         }
@@ -73,20 +70,6 @@ impl PageError {
         let code = Some(ProblemCode::PasskeyNeeded);
         Self::Refused { reason: PASSKEY_REQUIRED.to_owned(), field: None, code }
     }
-
-    /// Whether the node is of an earlier release, which does not know what a page adds to a step.
-    pub fn is_of_earlier_release(&self) -> bool {
-        matches!(self, Self::Refused { field: Some(field), .. } if field == PAGE_FIELD)
-    }
-}
-
-/// The field that is wrong.
-fn field(problem: &Problem) -> Option<String> {
-    // A node that does not know this field has no code for that, but its words can no longer change.
-    if problem.detail.contains("unknown field `page`") {
-        return Some(PAGE_FIELD.to_owned());
-    }
-    problem.field()
 }
 
 fn with_values(text: &str, problem: &Problem) -> String {

@@ -44,7 +44,7 @@ start_servers() {
     add_users
     on 1 settings set app.url https://mfa.example.org > "$dir/settings.log"
     on 1 certificate upload "$CERTIFICATE_FILE" --key-file "$KEY_FILE" > "$dir/certificate.log" 2>&1
-    on 1 client edit bench --first-factor local --second-factor none --eap ttls-pap > "$dir/client.log"
+    on 1 application edit bench --first-factor local --second-factor none --eap ttls-pap > "$dir/client.log"
     freeradius_configure "$dir/peer" "${port[FreeRADIUS]}" "$(cat "$dir/secret")" ttls
     awk -F, -v password="$password" 'NR > 1 { printf "%s Cleartext-Password := \"%s\"\n", $1, password }' "$dir/users.csv" > "$dir/peer/raddb/users"
     freeradius_start "$dir/peer" "${port[FreeRADIUS]}"

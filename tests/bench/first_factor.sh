@@ -98,7 +98,7 @@ memory() { awk '/VmRSS/ { printf "%.0f", $2 / 1024 }' "/proc/$1/status"; }
 
 start_nodes
 add_users
-on 1 client edit bench --first-factor local --second-factor none > "$dir/client.log"
+on 1 application edit bench --first-factor local --second-factor none > "$dir/client.log"
 for case in $cases; do
     behind_pid=
     case $case in
@@ -107,17 +107,17 @@ for case in $cases; do
         behind_pid=${pids[0]}
         on 1 directory add ldap people --server "ldap://127.0.0.1:$LDAP_PORT" --unprotected yes \
             --base ou=people,dc=example,dc=org --filter '(uid={user})' > "$dir/directory.log"
-        on 1 client edit bench --first-factor people > "$dir/client.log"
+        on 1 application edit bench --first-factor people > "$dir/client.log"
         ;;
     proxy)
         start_target
         behind_pid=$FREERADIUS_PID
         on 1 directory add radius target --server "127.0.0.1:$TARGET_PORT" --secret-file "$dir/secret" \
             > "$dir/directory.log"
-        on 1 client edit bench --first-factor target > "$dir/client.log"
+        on 1 application edit bench --first-factor target > "$dir/client.log"
         ;;
     mschap)
-        on 1 client edit bench --first-factor local > "$dir/client.log"
+        on 1 application edit bench --first-factor local > "$dir/client.log"
         ;;
     *) echo "no case $case" >&2; exit 2 ;;
     esac

@@ -50,8 +50,8 @@ prepare() {
     }' "$dir/$1.csv" > "$dir/import.csv"
     import_users "$dir/import.csv"
     add_client
-    if [[ $("$program" client edit --help) == *--allow-group* ]]; then
-        on "$first_node" client edit bench --allow-group=allowed{0..49} > /dev/null 2>&1
+    if [[ $("$program" application edit --help) == *--allow-group* ]]; then
+        on "$first_node" application edit bench --allow-group=allowed{0..49} > /dev/null 2>&1
     fi
 }
 
@@ -115,7 +115,7 @@ measure_sync() {
     seq -f "cn=group%.0f,$base" 0 $((20 * layer - 1)) | while mapfile -t -n 100 picked && [ "${#picked[@]}" -gt 0 ]; do
         seconds on 1 group sync example.org "${picked[@]}" > /dev/null
     done
-    on 1 sync rule add example.org --unit people --no-preview > /dev/null 2>&1
+    on 1 sync rule add example.org --ou people --no-preview > /dev/null 2>&1
     first=$(seconds on 1 sync run example.org)
     for person in $(seq "${PAIRS:-5}"); do join_group $((person * layer + 1)); done > "$dir/joins"
     printf '%d people in %d groups: first sync %.1f s, one membership %.3f s\n' "$1" $((20 * layer)) "$first" "$(median 1 "$dir/joins")"
@@ -134,7 +134,7 @@ measure_leavers() {
     on 1 directory connect example.org --server "$server" --ca-file "$dir/server.pem" \
         --account "$reader" --account-password-file "$dir/reader.password" --sign-in no > /dev/null 2>&1
     on 1 sync add example.org --every 24h > /dev/null 2>&1
-    on 1 sync rule add example.org --unit people --no-preview > /dev/null 2>&1
+    on 1 sync rule add example.org --ou people --no-preview > /dev/null 2>&1
     seconds on 1 sync run example.org > /dev/null
     load_nodes --users-file "$dir/watchword.csv" --in-flight 4 --warm-up 0s --seconds 5
     alone=$(field max)

@@ -61,7 +61,7 @@ start_servers() {
     )
     on 1 directory connect example.org --name people --server "$scheme://127.0.0.1:$slapd" "${trust[@]}" \
         --account "$reader" --account-password-file "$dir/reader.password" --sign-in no > "$dir/directory.log"
-    on 1 client add ldap application --address 127.0.0.1 --lookup-account "$reader" > "$dir/client.log"
+    on 1 application add ldap application --address 127.0.0.1 --lookup-account "$reader" > "$dir/client.log"
     printf 'listen ldap\n mode tcp\n timeout connect 5s\n timeout client 1h\n timeout server 1h\n bind 127.0.0.1:%s\n server slapd 127.0.0.1:%s\n' \
         "$haproxy" "$slapd" > "$dir/haproxy.cfg"
     /usr/sbin/haproxy -db -n 1000 -f "$dir/haproxy.cfg" &
@@ -70,7 +70,7 @@ start_servers() {
 
 # radius_login FIRST_FACTOR ARGUMENT…: the median in microseconds.
 radius_login() {
-    on 1 client edit bench --first-factor "$1" > "$dir/client.log"
+    on 1 application edit bench --first-factor "$1" > "$dir/client.log"
     (log_in "$dir/run.json" --users-file "$dir/users.csv" --in-flight 1 --requests "$users" "${@:2}") || { cat "$dir/run.json.log" >&2; return 1; }
     field p50
 }

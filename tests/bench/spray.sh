@@ -43,7 +43,7 @@ case $wrong in
         right_one=(--send password --password "correct horse")
         # However long the hashes of those before take.
         wrong_one=(--send password --password "battery staple" --timeout 60s --retries 0)
-        on 1 client edit bench --first-factor local --second-factor none --timeout 60s > "$dir/client.log"
+        on 1 application edit bench --first-factor local --second-factor none --timeout 60s > "$dir/client.log"
         ;;
     *) echo "$0: WRONG is passcode or password, not $wrong" >&2; exit 2 ;;
 esac

@@ -49,7 +49,7 @@ start_cluster() {
     {
         # The generator skips the passcodes of sign-ins that got no answer.
         on 1 settings set hotp.look_ahead 100
-        on 1 client add sdk programs --first-factor none
+        on 1 application add sdk programs --first-factor none
         on 1 key add programs > "$dir/api.key"
     } > "$dir/client.log" 2>&1
 }

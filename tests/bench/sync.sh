@@ -50,7 +50,7 @@ start_cluster() {
     on 1 directory connect example.org --server "$server" --ca-file "$dir/server.pem" \
         --account "$reader" --account-password-file "$dir/reader.password" --sign-in no > /dev/null 2>&1
     on 1 sync add example.org --every 24h > /dev/null 2>&1
-    on 1 sync rule add example.org --unit people --give-group staff --phone mobile --no-preview > /dev/null 2>&1
+    on 1 sync rule add example.org --ou people --assign-group staff --phone mobile --no-preview > /dev/null 2>&1
 }
 
 remove_cluster() {

@@ -47,7 +47,7 @@ start_nodes
 add_users
 on 1 provider add apns phones --topic org.example.mfa --team TEAM --key-id KEY --key-file "$dir/push.p8" \
     --url "https://127.0.0.1:$(cat "$dir/push.port")" --ca-file "$dir/ca.pem" > "$dir/provider.log"
-on 1 client edit bench --first-factor local --timeout "$((seconds + 20))s" > "$dir/client.log"
+on 1 application edit bench --first-factor local --timeout "$((seconds + 20))s" > "$dir/client.log"
 on 1 settings set app.seconds "$seconds" > "$dir/settings.log"
 # Without a token, so that they are asked in the app.
 "$watchword" bench users --count "$phones" --kind hotp --prefix waiting > "$dir/waiting.csv"
@@ -59,7 +59,7 @@ awk '{ print } NR > 1 { print; print }' "$dir/waiting.csv" > "$dir/thrice.csv"
 
 enrol() {
     local code
-    code=$("$watchword" device invite "$1" --format json --config "$dir/1/watchword.toml" | sed -n 's/.*"code": "\([^"]*\)".*/\1/p')
+    code=$("$watchword" method invite "$1" --format json --config "$dir/1/watchword.toml" | sed -n 's/.*"code": "\([^"]*\)".*/\1/p')
     "$watchword" phone activate "$code" --server "https://127.0.0.1:$https" --ca-file "$dir/ca.pem" --file "$dir/phones/$1" > /dev/null
     "$watchword" phone wake "apns:$(printf %s "$1" | od -An -tx1 | tr -d ' \n')" --file "$dir/phones/$1"
 }

@@ -1,4 +1,4 @@
-//! One seed of the simulation. `tests/run sim` and `tests/run seeds` have many more.
+//! One seed of the simulation. `tests/run seeds` has many more.
 
 use std::env;
 use std::process::Command;

@@ -365,7 +365,7 @@ impl Node {
         let secret = self.directory.write_file(&format!("{name}.secret"), SECRET);
         let secret = secret.to_str().expect("UTF-8");
         let fixed =
-            ["client", "add", "radius", name, "--address", address, "--secret-file", secret];
+            ["application", "add", "radius", name, "--address", address, "--secret-file", secret];
         self.cli(&[&fixed[..], policy].concat()).done();
     }
 
@@ -386,7 +386,7 @@ impl Node {
     /// Returns the latest attempts, oldest first: the user name, whether it was accepted, and the
     /// reason.
     pub fn attempts(&self) -> Vec<(String, bool, String)> {
-        let attempts = self.cli(&["attempts", "--limit", "1000", "--format", "json"]).json();
+        let attempts = self.cli(&["sign-ins", "--limit", "1000", "--format", "json"]).json();
         let text = |value: &Value| value.as_str().expect("text").to_owned();
         let attempts = attempts.as_array().expect("a list").iter();
         attempts

@@ -96,7 +96,7 @@ fn each_kind_of_change_is_recorded_with_who_and_the_values() {
     node.cli(&["user", "edit", "jo", "--mail", "jo@example.org"]).done();
     node.cli(&["user", "block", "jo", "--reason", "lost phone", "--as", "helpdesk"]).done();
     node.cli(&["settings", "set", "bypass.seconds", "77"]).done();
-    node.cli(&["device", "add", "jo", "totp"]).done();
+    node.cli(&["method", "add", "jo", "totp"]).done();
     let said = node.cli(&["audit", "--format", "json"]).done();
     let changes: Vec<Value> = serde_json::from_str(&said).expect("JSON");
     let find = |action: &str, about: &str| {

@@ -78,7 +78,7 @@ impl Demo {
 
     fn attempts(&self) -> Vec<Value> {
         let mut command = watchword();
-        command.args(["attempts", "--format", "json", "--config"]).arg(self.config());
+        command.args(["sign-ins", "--format", "json", "--config"]).arg(self.config());
         run(&mut command, "").json().as_array().expect("a list").clone()
     }
 

@@ -26,11 +26,11 @@ use crate::sdk::Program;
 /// Earlier releases lack the later ones.
 const LISTINGS: [&[&str]; 20] = [
     &["user", "list"],
-    &["client", "list"],
+    &["application", "list"],
     &["directory", "list"],
     &["provider", "list"],
     &["settings", "show"],
-    &["attempts"],
+    &["sign-ins"],
     &["user", "history"],
     &["role", "list"],
     &["admin", "list"],
@@ -53,7 +53,7 @@ const GROWING: [(&str, &str); 2] = [(".settings", "key"), ("audit --limit 1000",
 const ADDED_PERMISSIONS: [&str; 1] = ["users.provision"];
 /// Values that a backup does not know, or that a restore removes so that nothing is accepted twice:
 /// see `docs/operations/backup.md`.
-const CHANGED_BY_RESTORE: [&str; 10] = [
+const CHANGED_BY_RESTORE: [&str; 9] = [
     "bypass_until",
     "bypass_detail",
     "codes_left",
@@ -64,17 +64,15 @@ const CHANGED_BY_RESTORE: [&str; 10] = [
     // An old server is no longer asked.
     "is_asked",
     "until",
-    "advice",
 ];
 /// What finishing the upgrade changes: unsafe defaults, and the advice about them. Each source syncs again.
-const MOVED_BY_UPGRADE: [&str; 6] = [
+const MOVED_BY_UPGRADE: [&str; 5] = [
     "require_tls",
     "last_run",
     // In the data of 1.1.0, a block has the former default end, and the portal is open beside a legacy server.
     "user list[4].restrictions[0].until",
     "user list[4].state_detail",
-    "client list[5].advice",
-    "client list[5].findings",
+    "application list[5].findings",
 ];
 /// The fields of an application that depend on whether its old server is still asked.
 const FROM_OLD_SERVER: [&str; 2] = ["exceptions", "findings"];
@@ -97,6 +95,8 @@ const REWORDED: [&str; 13] = [
     "notify.pin",
     "notify.bypass",
 ];
+/// Fields with advice for people, which any release may reword.
+const HELP_TEXTS: [&str; 2] = ["doc", "advice"];
 /// The password of the file of tokens that a node writes in the test.
 const TOKENS_PASSWORD: &str = "made up for the tokens";
 
@@ -234,7 +234,7 @@ fn compare(
                 let today = today.get(name);
                 let name = name.as_str();
                 let may_differ = changed.contains(&name)
-                    || name == "doc"
+                    || HELP_TEXTS.contains(&name)
                     || name == "range" && today.is_some_and(|today| keeps_bounds(held, today))
                     || is_reworded && name == "value"
                     || had_unsafe_default && name == "value";
@@ -278,10 +278,10 @@ fn sync_scim_sources(node: &Node) {
 fn log_in_with_the_old_token(node: &Node) {
     let file = |name, text| node.directory().write_file(name, text).display().to_string();
     let (secret, password) = (file("vpn.secret", SECRET), file("tokens.password", TOKENS_PASSWORD));
-    let edit = ["client", "edit", "vpn", "--secret-file", &secret, "--first-factor", "none"];
+    let edit = ["application", "edit", "vpn", "--secret-file", &secret, "--first-factor", "none"];
     node.cli(&[&edit[..], &["--remember", "0s"]].concat()).done();
     let tokens = node.directory().path("tokens.pskc").display().to_string();
-    node.cli(&["device", "export", &tokens, "--password-file", &password]).done();
+    node.cli(&["method", "export", &tokens, "--password-file", &password]).done();
     let mut read = Command::new("pskc2csv");
     read.args(["-c", "serial,secret", "-e", "base32", "-p", TOKENS_PASSWORD, &tokens]);
     let keys = run(&mut read, "").done();
@@ -393,7 +393,7 @@ fn the_api_key_and_the_app_of_a_release_still_work() {
                 node.cli(&["user", "pass", "cleo", "--revoke"]).done();
             }
             // The folder has neither her password nor her PIN.
-            node.cli(&["client", "edit", "shop", "--first-factor", "none"]).done();
+            node.cli(&["application", "edit", "shop", "--first-factor", "none"]).done();
             node.cli(&["user", "pin", "cleo", "--remove"]).done();
             approve_a_login_at_the_shop(&release, &node, &certificates, &clock);
             node.cli(&["upgrade", "--finish"]).done();
@@ -470,34 +470,9 @@ fn arguments_of(path: &[&str]) -> Vec<String> {
     lines.filter(|line| line.starts_with(['-', '<', '['])).map(str::to_owned).collect()
 }
 
-/// Flags that a help may leave out: where they do nothing, or have got a standard name.
-const HIDDEN: [&str; 10] = [
-    "--as <USER>",
-    "--request <ID>",
-    "--client <CLIENT>",
-    "--client <NAME>",
-    "--alone",
-    "--below <DN>",
-    "--give-group <GROUP>",
-    "--passkey-alone <PASSKEY_ALONE>",
-    "--taken <TEXT>",
-    "--unit <UNIT>",
-];
-
-/// Positional arguments that the help now calls otherwise. Nobody types these names.
-const RENAMED: [(&str, &str); 2] = [("<DEVICE>", "<METHOD>"), ("<CLIENT>", "<APPLICATION>")];
-
-/// Whether `argument` is one of the [`HIDDEN`] flags, and the command at `path` still takes it.
-fn takes_hidden(path: &[&str], argument: &str) -> bool {
-    let mut command = watchword();
-    let words = argument.split(' ').map(|word| if word.starts_with('<') { "yes" } else { word });
-    command.args(path).args(words).arg("--help");
-    HIDDEN.contains(&argument) && run(&mut command, "").status == Some(0)
-}
-
 #[test]
 fn no_command_flag_or_value_of_a_release_is_gone() {
-    for release in releases() {
+    for release in releases_with("cli.txt") {
         let text = release.text("cli.txt");
         let (mut commands, mut gone) = (HashMap::new(), Vec::new());
         for line in text.lines() {
@@ -514,11 +489,7 @@ fn no_command_flag_or_value_of_a_release_is_gone() {
                 argument.strip_prefix('<').map(|name| format!("[{}", name.replace('>', "]")));
             let is_optional =
                 |known: &String| optional.as_ref().is_some_and(|it| known.starts_with(it));
-            let is_shown = known.iter().any(|known| is_it(known) || is_optional(known));
-            let is_renamed = RENAMED
-                .iter()
-                .any(|(old, new)| argument == *old && known.iter().any(|it| it.starts_with(new)));
-            if !is_shown && !is_renamed && !takes_hidden(path, &argument) {
+            if !known.iter().any(|known| is_it(known) || is_optional(known)) {
                 gone.push(line);
             }
         }

@@ -145,7 +145,7 @@ client 127.0.0.1 {{\n type udp\n secret {SECRET}\n}}
                  "--sign-in", "no")
         self.cli("sync", "add", "corp", "--attribute", "principal=mail")
         self.cli("group", "sync", "corp", self.directory.group)
-        self.cli("sync", "rule", "add", "corp", "--unit", "people", "--no-preview")
+        self.cli("sync", "rule", "add", "corp", "--ou", "people", "--no-preview")
         self.cli("sync", "run", "corp", "--link")
         self.cli("settings", "set", "invitation.needs_password", "0")
         for user in self.phone_users:

@@ -1,16 +1,16 @@
 # What only a release needs: upgrades from earlier releases, and the packages.
 # shellcheck shell=bash
 
-# The commits of the earlier releases.
-releases() { basename --multiple tests/it/released/*/; }
+# The commit of the previous release. Only that one is upgraded node by node.
+previous_release=d1a78b4
 
-# WATCHWORD_RELEASED names the program of one release, instead of all.
+# WATCHWORD_RELEASED names its program, if that is built already.
 parts_upgrade() {
   echo data
-  if [ -n "${WATCHWORD_RELEASED:-}" ]; then echo named; else releases; fi
+  if [ -n "${WATCHWORD_RELEASED:-}" ]; then echo named; else echo "$previous_release"; fi
 }
 
-# Opens the data of each release. Then replaces a release's nodes by today's and back again, while users sign in.
+# Opens the data of each release. Then replaces the previous release's nodes by today's and back again, while users sign in.
 step_upgrade() {
   local program=${WATCHWORD_RELEASED:-$PWD/target/released/$1/watchword}
   install_peers

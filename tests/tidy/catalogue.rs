@@ -18,6 +18,19 @@ const GROUPS: [(&str, &str); 5] = [
     ("systems", "Windows, Linux and Wi-Fi"),
     ("protocols", "Other applications"),
 ];
+/// The entries whose guides have their steps, and say what was tested.
+const GUIDED: [&str; 10] = [
+    "adfs",
+    "api",
+    "entra",
+    "forward-auth",
+    "ldap",
+    "oidc",
+    "radius",
+    "saml",
+    "ssh",
+    "windows-logon",
+];
 const SERVERS: [&str; 2] = ["192.0.2.1", "192.0.2.2"];
 
 #[test]
@@ -108,6 +121,9 @@ fn recipe(id: &str, entry: &Value) -> Vec<String> {
         format!("{}{more}", text(entry, "summary")),
         format!("```text\nwatchword application add from {id} NAME{place}\n```"),
     ];
+    if GUIDED.contains(&id) {
+        return parts;
+    }
     for (number, step) in (1..).zip(list(entry, "step")) {
         parts.push(format!("{number}. {}", fill(text(step, "text"))));
         let each = [("1", SERVERS[0]), ("2", SERVERS[1])].map(|(number, server)| {
@@ -150,9 +166,8 @@ fn with_web_values(template: &str, entry: &Value, host: &str) -> String {
 fn evidence(evidence: &Value) -> String {
     let tried = Some(text(evidence, "tried")).filter(|tried| !tried.is_empty());
     let mut lines = vec![format!("**Tested:** {}", tried.unwrap_or("no."))];
-    for (label, key) in [("Documented by the vendor", "confirmed"), ("Not verified", "unconfirmed")]
-    {
-        lines.extend(evidence.get(key).map(|_| format!("**{label}:** {}", text(evidence, key))));
+    if evidence.get("unconfirmed").is_some() {
+        lines.push(format!("**Not verified:** {}", text(evidence, "unconfirmed")));
     }
     let sources = (1..).zip(list(evidence, "sources").filter_map(Value::as_str));
     lines.extend(sources.map(|(number, url)| format!("[Source {number}]({url}).")));

@@ -19,7 +19,7 @@ use watchword_core::format::Format;
 use crate::blocking::off_thread;
 use crate::log::medium::{Medium, SnapshotRecord, StoreRequest};
 use crate::raft_types::{NodeId, Snapshot, SnapshotMeta};
-use crate::storage::{CHUNK_BYTES, SnapshotWriter, allows_files};
+use crate::storage::{CHUNK_BYTES, SnapshotWriter};
 use crate::transfer::snapshot_hold::SnapshotHold;
 
 /// Pieces written in one step. A login may have to wait for one step.
@@ -147,7 +147,7 @@ impl SnapshotSlot {
 
     /// Writes a snapshot and makes it the current one, unless there is a newer one.
     pub(crate) async fn put(&self, meta: SnapshotMeta, bytes: Bytes) -> io::Result<Snapshot> {
-        if Format::of_bytes(&bytes).is_ok_and(allows_files) {
+        if Format::of_bytes(&bytes).is_ok_and(Format::allows_files) {
             self.replace(meta, Pieces::InFile(Box::new(move |file| file.push(&bytes)))).await
         } else {
             self.replace(meta, Pieces::InDatabase(bytes)).await
@@ -156,7 +156,7 @@ impl SnapshotSlot {
 
     /// The same for a state. If it goes into a file, its bytes are never all in memory.
     pub(crate) async fn put_state(&self, meta: SnapshotMeta, state: State) -> io::Result<Snapshot> {
-        if allows_files(state.format()) {
+        if state.format().allows_files() {
             return self
                 .replace(meta, Pieces::InFile(Box::new(move |file| encode(&state, file))))
                 .await;

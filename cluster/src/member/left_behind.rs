@@ -119,7 +119,7 @@ impl Cluster {
             return Ok(*known);
         }
         let state = self.last_state().await?;
-        if !state.rules().keeps_history {
+        if state.history().next() == 0 {
             return Err(LeftBehindError::NoHistory);
         }
         let mut others = self.answering_nodes(&state).await;

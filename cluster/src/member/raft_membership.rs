@@ -232,8 +232,8 @@ impl Planner {
             node.is_voter && node.vote != VotePolicy::Never && !node.is_up && !is_dead
         };
         // The nodes of a lost site count as dead one after the other. No vote is taken until all do.
-        // And a leader of an earlier release would give the vote back.
-        if nodes.iter().any(may_return) || !state.rules().has_sites {
+        // Nor while the data is outdated, because a leader of its release would give the vote back.
+        if nodes.iter().any(may_return) || state.is_outdated() {
             self.nearer.reset();
             return voters::choose(&candidates, Tenure::Fixed);
         }

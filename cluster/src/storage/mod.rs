@@ -40,7 +40,6 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
-use watchword_core::format::{Format, Rules};
 
 use crate::raft_types::{NodeId, Vote};
 
@@ -78,12 +77,6 @@ const DATABASE: &str = "sled";
 const REMOVED: &str = "removed";
 const DIVERGED: &str = "diverged";
 const OUTDATED: &str = "outdated";
-
-/// Whether data in this format may be kept outside the database. An administrator can go back to a
-/// release that would not find it there, as long as that release can read the format.
-pub(crate) fn allows_files(format: Format) -> bool {
-    Rules::at(format.level()).has_store_files
-}
 
 /// The file that says that this node was removed from its cluster.
 pub(crate) fn removed_marker(data_dir: &Path) -> PathBuf {

@@ -9,7 +9,6 @@ use std::io;
 
 use openraft::entry::RaftEntry as _;
 
-use super::allows_files;
 use super::reader::Reader;
 use super::records::Records;
 use super::wal::{self, Wal};
@@ -265,7 +264,7 @@ impl Storage {
 /// Whether the write-ahead log may take `entry`.
 fn may_go_ahead(entry: &RaftEntry) -> bool {
     match &entry.payload {
-        Payload::Normal(command) => allows_files(command.format()),
+        Payload::Normal(command) => command.format().allows_files(),
         // No earlier release has witnesses.
         Payload::Sealed(_) => true,
         // These are rare, and do not say which releases may still run.

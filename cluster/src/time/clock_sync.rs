@@ -54,7 +54,7 @@ impl RecordedTime {
         Self {
             limit_ms: i64::try_from(limit_ms).unwrap_or(i64::MAX),
             latest: Some(state.time()).filter(|time| time.0 != 0),
-            can_go_back: state.rules().corrects_time,
+            can_go_back: state.can_correct_time(),
         }
     }
 }

@@ -39,7 +39,7 @@ impl Stopwatch {
     /// Proposes the time that has passed, if that is due. For the leader.
     pub(crate) async fn report(&self, cluster: &Cluster) {
         let elapsed_ms = in_ms(TypeConfig::now() - self.started);
-        if elapsed_ms < MEASURED_TIME_STEP_MS || !cluster.look(|it| it.rules().protects_logs) {
+        if elapsed_ms < MEASURED_TIME_STEP_MS || cluster.look(|it| it.is_outdated()) {
             return;
         }
         let command = AdvanceMeasuredTime { to: self.reading.plus_ms(elapsed_ms) };

@@ -22,6 +22,7 @@ pub mod codec;
 mod description;
 mod embedded;
 mod layout;
+mod outdated;
 mod preview;
 mod rules;
 mod snapshot;
@@ -34,6 +35,7 @@ mod v5;
 mod v6;
 
 pub(crate) use audit_fields::Fields;
+pub use outdated::Raise;
 pub use preview::LoginPreview;
 pub use rules::Rules;
 pub use snapshot::SnapshotError;
@@ -89,6 +91,11 @@ impl Format {
     /// Its feature level.
     pub const fn level(self) -> u32 {
         self.0 as u32
+    }
+
+    /// Whether a store may keep its data outside the database. Earlier releases look only there.
+    pub fn allows_files(self) -> bool {
+        Rules::at(self.level()).has_store_files
     }
 
     fn all() -> impl DoubleEndedIterator<Item = Self> {

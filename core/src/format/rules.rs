@@ -3,17 +3,20 @@
 //! While a cluster is upgraded, nodes of two releases apply the same entries. So a rule that changes
 //! what an entry does, or what a node proposes, holds only from a certain level on. An administrator
 //! enables the level when every member knows it. Code asks for a rule by its name, never for a level.
+//!
+//! Only the newest level's rules are public. No node serves below the level before it, so the others concern only
+//! the replay of old logs.
 
 use super::Format;
 use crate::command::Refusal;
 use crate::state::State;
 
 macro_rules! rules {
-    ($($since:ident { $($(#[$doc:meta])* $rule:ident,)* })*) => {
+    ($($visibility:vis $since:ident { $($(#[$doc:meta])* $rule:ident,)* })*) => {
         /// Which rules hold at a feature level.
         #[derive(Clone, Copy, Debug)]
         pub struct Rules {
-            $($($(#[$doc])* pub $rule: bool,)*)*
+            $($($(#[$doc])* $visibility $rule: bool,)*)*
         }
 
         impl Rules {
@@ -27,19 +30,13 @@ macro_rules! rules {
 }
 
 rules! {
-    V2 {
+    pub(crate) V2 {
         /// Names are folded as directories fold them, and users may have several, with domains.
         has_full_names,
         /// There is a history of all logins and changes, which the nodes sign.
         keeps_history,
-        /// A change names its actor and its request. `apply` checks the permission, and makes it once.
-        attributes_changes,
-        /// A change can depend on the version of a record.
-        guards_changes,
         /// The clients `console` and `portal` exist, and people can sign in there.
         has_sessions,
-        /// Apps can show passcodes.
-        has_app_passcodes,
         /// The state's time can be put back after clocks ran ahead.
         corrects_time,
         /// Two nodes can swap their addresses.
@@ -57,8 +54,6 @@ rules! {
         ignores_unasked_passwords,
         /// The attempts of one login are linked. One that goes on must have shown what still counts.
         links_attempts,
-        /// A client that repeats an accepted login under a new request gets the same answer.
-        repeats_accepts,
         /// A refusal of a copy of a request does not end the challenge of that request.
         protects_open_challenges,
         /// The log says which of two requests came later, and not the clocks of their nodes.
@@ -67,18 +62,12 @@ rules! {
         keeps_late_approvals,
         /// The passcode of an earlier SMS of the same login counts, too.
         accepts_earlier_sms,
-        /// An answer by SMS counts once, however often the provider delivers it.
-        deduplicates_sms,
-        /// Nodes decrypt the attributes that a RADIUS target has encrypted, and encrypt them for the client.
-        reencrypts_attributes,
         /// An SMS that did not arrive is no failure of the user.
         forgives_lost_sms,
         /// A login is remembered for each device, and later logins do not prolong it.
         remembers_by_device,
     }
-    V3 {
-        /// Every node can check a link that is bound to its cluster, person and change.
-        binds_links,
+    pub(crate) V3 {
         /// People also hear of what others change about their accounts, and can object.
         announces_all_changes,
         /// Notices are limited for each person, so that those of others never end a link early.
@@ -87,14 +76,6 @@ rules! {
         knows_security_keys,
         /// People can change their passwords: an expired one in the sign-in, a local one in the portal.
         renews_passwords,
-        /// The ticket of a sign-in ends with that sign-in, and a user can leave a question for another way.
-        ends_tickets,
-        /// A passkey keeps its transports.
-        keeps_transports,
-        /// The state says which alerts were sent, so a new leader does not repeat them.
-        remembers_alerts,
-        /// The history has the tests of phones.
-        records_tests,
         /// No change and no report of a fraud leaves the cluster without an owner who can sign in.
         keeps_owner,
         /// The history has only the server of a URL that may hold a secret.
@@ -105,8 +86,6 @@ rules! {
         pins_mail_servers,
         /// Sessions, invitations, bypasses and the like end early: see [`crate::access::revocation`].
         revokes_early,
-        /// A request with an idempotency key has a receipt, which keeps its answer for ten minutes.
-        keeps_answers,
         /// Gateways that share an address have their own capabilities, if they name themselves.
         learns_by_gateway,
         /// The digest of the history covers the tombstone of each record about a person, so an erasure
@@ -127,37 +106,23 @@ rules! {
         /// Invitations last up to 30 days, lead to the portal, and count until the first method is
         /// there. Reminders follow them.
         invites_to_portal,
-        /// A client keeps the entry of the catalogue from which it was added.
-        keeps_catalogue_entries,
         /// Nodes have names and sites, and the leader may take a vote from a node that stays.
         has_sites,
-        /// The state recognises devices from files, so the exports of other servers can be imported.
-        remembers_imports,
-        /// Logins and sessions name their browser.
-        names_browsers,
         /// A RADIUS directory may be an old server: it may wait for a push, and names that users give up are noted.
         has_old_servers,
-        /// Web applications can be clients.
-        has_web_clients,
         /// A node keeps new entries in a write-ahead log, and snapshots in files. Earlier releases look
         /// only in the database.
         has_store_files,
         /// The history does not list the empty failure counters of a user who is added or deleted.
         omits_clear_lockouts,
     }
-    V4 {
+    pub(crate) V4 {
         /// An approval decides a sign-in to a web application, however long the user has taken.
         awaits_web_approvals,
         /// `apply` takes a synced email address for its user's name only as a whole.
         matches_whole_mail,
         /// `apply` denies leavers at clients that exempt disabled users.
         denies_leavers,
-        /// Nodes add unanswered prompts and sign-ins during outages to the sign-in log.
-        records_incomplete_logins,
-        /// The alert about a fraud report stays until an administrator dismisses it.
-        keeps_fraud_alerts,
-        /// A console session can open a portal session.
-        opens_portal_sessions,
         /// A user matches only under the known names of the user's domain, and an account name wins
         /// over the first part of a UPN.
         matches_issued_names,
@@ -171,8 +136,6 @@ rules! {
         needs_own_factor,
         /// A leaver whose entry was created again waits, and can get the new entry.
         relinks_entries,
-        /// The history has the tests of users' passwords.
-        records_sign_in_tests,
         /// The state keeps the latest passcodes that a client may have stored with the password.
         knows_stored_passcodes,
         /// A RADIUS client keeps its capabilities if a new secret replaces one that it has never used.
@@ -186,8 +149,6 @@ rules! {
         has_smart_lockout,
         /// Methods keep how they were enrolled, passkeys their model, and policies can ask for both.
         grades_passkeys,
-        /// There are temporary access passes, and the state knows which callers were verified.
-        has_recovery,
         /// Users have further attributes, and web applications can map them and choose their tokens.
         has_attributes,
         /// The audit log lists a changed binary field, such as reply attributes, even if its length is the same.
@@ -195,9 +156,7 @@ rules! {
         /// The audit log has each recovery from a lost quorum, and each restore.
         audits_cluster_recovery,
     }
-    V5 {
-        /// The time zone may be one that 1.0 does not know, and would take for UTC.
-        knows_new_time_zones,
+    pub(crate) V5 {
         /// Grants keep their evidence, and end with its reason. Using a grant counts as activity.
         keeps_evidence,
         /// A group that replaces another, or takes over its name, weakens no policy without approval.
@@ -209,20 +168,12 @@ rules! {
         charges_inputs_once,
         /// The guessing alarm depends on the rate of guesses, and on whether the user corrects them.
         forgives_mistakes,
-        /// A device-bound passkey that reports itself as synced is downgraded.
-        downgrades_passkeys,
         /// A temporary access pass works in the portal during a password lockout.
         admits_pass_in_lockout,
         /// A change that ends or shortens any restriction of a user may need a verified caller.
         verifies_all_restrictions,
-        /// The state has the progress of each alert, so a new leader continues it.
-        records_incidents,
         /// A configuration file is applied in one entry, and its names stay bound to their records.
         has_transactions,
-        /// The state has gateways, drills and sessions, and a sign-in's record names its node.
-        knows_gateways,
-        /// RADIUS State is text.
-        has_text_state,
         /// The audit log has its own retention and digest. Neither a clock nor one account can shorten a
         /// log's life at once, and sensitive changes are announced.
         protects_logs,
@@ -238,16 +189,10 @@ rules! {
         knows_password_source,
         /// A user's apps and passkeys get distinct names.
         numbers_labels,
-        /// In Active Directory, a distribution group passes no members on to a security group.
-        follows_token_groups,
-        /// A sync's report counts the groups that it has changed.
-        counts_group_changes,
-        /// A SAML application can have several NameID formats.
-        has_name_id_formats,
         /// There can be more attestation roots, and a passkey keeps why its attestation failed.
         explains_attestation,
     }
-    V6 {
+    pub V6 {
         // Sources.
         /// A source's leavers and removed members lose their access at once. Only users who vanish wait.
         narrows_at_once,

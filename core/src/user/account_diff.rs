@@ -124,19 +124,6 @@ impl State {
         }
     }
 
-    /// The notices that are missing for the changes since the state `earlier`, because the feature
-    /// level does not announce all changes.
-    pub fn missing_notices(&self, earlier: &Self) -> Vec<Notice> {
-        let latest = |state: &Self, id| state.notices.of_user(id).last();
-        let mut missing = Vec::new();
-        self.users.for_each_change(&earlier.users, |&id, _, _| {
-            if latest(self, id) == latest(earlier, id) {
-                missing.extend(earlier.account(id).and_then(|before| self.notice_since(&before)));
-            }
-        });
-        missing
-    }
-
     fn notice_since(&self, before: &Account) -> Option<Notice> {
         let mut news = self.account(before.id)?.news_since(before, self.time).into_iter();
         let first = news.next()?;

@@ -580,6 +580,16 @@ fn users_get_the_names_that_directories_know_them_by() {
     let (one, other) = ("jo doe".into(), "jo  doe".into());
     assert_eq!(two.apply(enable()), Applied::Refused(Refusal::OnePerson { name: one, other }));
     assert_eq!((two.state.feature_level(), found(&two, "jo doe")), (1, Some(user_id(2))));
+    add(&mut two, 3, "jo   doe");
+    add(&mut two, 4, "mo  ro");
+    add(&mut two, 5, "mo   ro");
+    let raise = two.state.raise();
+    assert_eq!(raise.notes.len(), 3, "{raise:?}");
+    for command in raise.commands {
+        assert_eq!(two.apply(command), Applied::Done);
+    }
+    assert!(!two.state.is_outdated() && two.state.user_count() == 5);
+    assert_eq!([found(&two, "jo  doe"), found(&two, "mo ro")], [2, 4].map(|n| Some(user_id(n))));
     assert_eq!(replica.apply(enable()), Applied::Done);
     assert_eq!(replica.state.user(user_id(1)).expect("jo").name.as_str(), "jo doe");
     assert_eq!(found(&replica, "jo   doe"), Some(user_id(1)));

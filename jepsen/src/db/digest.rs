@@ -13,9 +13,9 @@ use super::Db;
 /// All lists, except those that change with time alone.
 const LISTINGS: [&[&str]; 5] = [
     &["user", "list"],
-    &["client", "list"],
+    &["application", "list"],
     &["settings", "show"],
-    &["attempts", "--limit", "1000"],
+    &["sign-ins", "--limit", "1000"],
     &["token", "list"],
 ];
 

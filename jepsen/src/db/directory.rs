@@ -81,7 +81,7 @@ impl Db {
                  --base {BASE} --filter (uid={{user}})"
             ),
             format!(
-                "client add ldap wiki --address {} --first-factor people --burst {BURST} \
+                "application add ldap wiki --address {} --first-factor people --burst {BURST} \
                  --require-tls no",
                 self.control()
             ),

@@ -159,7 +159,7 @@ impl Db {
         let (secret, from) = (self.secret_file(), self.control().to_string());
         node::write_private(Path::new(&secret), SECRET)?;
         let added = admin.run(&[
-            "client",
+            "application",
             "add",
             "radius",
             "jepsen",
@@ -174,14 +174,14 @@ impl Db {
             "--number-matching",
             "yes",
         ])?;
-        added.error().map_or(Ok(()), |error| Err(anyhow!("client add: {error}")))
+        added.error().map_or(Ok(()), |error| Err(anyhow!("application add: {error}")))
     }
 
     /// Adds a program that authenticates users over the API, and keeps its key.
     fn add_program(&self, admin: &Admin) -> Result<()> {
-        let add = ["client", "add", "sdk", PROGRAM, "--first-factor", "none"];
+        let add = ["application", "add", "sdk", PROGRAM, "--first-factor", "none"];
         let added = admin.run(&[&add[..], &["--number-matching", "yes"]].concat())?;
-        added.error().map_or(Ok(()), |error| Err(anyhow!("client add: {error}")))?;
+        added.error().map_or(Ok(()), |error| Err(anyhow!("application add: {error}")))?;
         let key = admin.run(&["key", "add", PROGRAM])?;
         key.error().map_or(Ok(()), |error| Err(anyhow!("key add: {error}")))?;
         let header = format!("Authorization: Bearer {}", key.stdout.trim());

@@ -135,7 +135,7 @@ pub(super) fn last_places(
 
 /// Returns the command that lists a user's attempts.
 fn listing(user: &str) -> [&str; 5] {
-    ["attempts", "--user", user, "--limit", "1000"]
+    ["sign-ins", "--user", user, "--limit", "1000"]
 }
 
 fn places(attempts: &Value) -> Option<Value> {

@@ -76,7 +76,7 @@ impl Workload for Lockout {
                 party.race(vec![Racer { f: "try", key: &key, value: Value::Null, flight }])?;
             }
             let host = party.rng.below(stage.db.size());
-            let arguments = ["attempts", "--user", &user.name, "--limit", "1000"];
+            let arguments = ["sign-ins", "--user", &user.name, "--limit", "1000"];
             operator.read("failures", &key, host, &arguments, |attempts| {
                 let reasons = attempts.as_array()?.iter().filter_map(|one| one.get("reason"));
                 let examined = reasons.filter(|reason| *reason == "wrong passcode").count();

@@ -156,7 +156,7 @@ impl Workload for Web {
             let set = admin.run_with(&["user", "edit", name, "--password"], SECRET)?;
             set.error().map_or(Ok(()), |error| Err(anyhow!("user edit: {error}")))?;
         }
-        let add = ["client", "add", "oidc", self.name(), "--redirect-uri", REDIRECT_URI];
+        let add = ["application", "add", "oidc", self.name(), "--redirect-uri", REDIRECT_URI];
         let policy = ["--first-factor", "local", "--second-factor", "none"];
         let grace = match self.repeat {
             Repeat::Refused => ["--refresh-grace", "0"],

@@ -18,6 +18,7 @@ use watchword_core::user::unconfirmed::FileDigest;
 use watchword_core::{Command, Refusal};
 use watchword_keys::RequestKey;
 
+use crate::cluster::outdated::WAITING;
 use crate::repetition::OpenReceipt;
 use crate::{Admin, AdminError, Precondition, find_user};
 
@@ -262,18 +263,14 @@ impl ActorContext {
         since: u64,
         command: Command,
     ) -> Result<Command, AdminError> {
+        if state.is_outdated() {
+            return Err(AdminError::Conflict(WAITING.to_owned()));
+        }
         state.check_level(&command)?;
         if !command.is_change() {
             return Ok(command);
         }
         state.check_change(&self.actor, &command)?;
-        if self.request.is_some() {
-            // Otherwise nothing would keep the change from being made twice.
-            state.require(|rules| rules.attributes_changes)?;
-        }
-        if !state.rules().attributes_changes {
-            return Ok(command);
-        }
         let request = self.next_change()?;
         let (actor, from) = (self.actor.clone(), self.from.clone());
         let command = Box::new(command);

@@ -3,7 +3,6 @@
 pub(crate) mod actor_context;
 pub(crate) mod idle_timeout;
 pub(crate) mod key_owner;
-mod level_two;
 pub(crate) mod owner;
 mod page_session;
 mod passkey_first;
@@ -198,7 +197,6 @@ impl Handler<api::CreateSession> for Admin {
         self.check_web_step(site, sign_in.page.as_ref())?;
         let old_password = self.take_old_password(client, &mut sign_in);
         let proofs = passkey_first::proofs_in(&sign_in);
-        self.cluster.look(|state| state.require(|rules| rules.has_sessions))?;
         let from = self.context.from.as_str();
         let (id, timeout) = (RequestId(self.draw()?), timeout(sign_in.wait_seconds));
         let username = sign_in.username.as_str().into();
@@ -283,7 +281,6 @@ impl Handler<api::AddPortalSession> for Admin {
         let Actor::Session { session: parent, .. } = self.context.actor else {
             return Err(AdminError::invalid("you are not signed in"));
         };
-        self.cluster.look(|state| state.require(|rules| rules.opens_portal_sessions))?;
         let (id, secret) = self.new_secret(api::SESSION_MARK)?;
         let session = OpenPortalSession { id, digest: digest(&secret), parent };
         self.replica.propose_alone(session.into()).await?;

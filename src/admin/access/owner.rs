@@ -1,5 +1,5 @@
 //! Refuses a change after which no owner could sign in, as far as `apply` cannot tell: only a node
-//! can ask a directory whether it knows an owner, and below feature level 5 `apply` checks less.
+//! can ask a directory whether it knows an owner.
 
 use watchword_base::error_chain::chain;
 use watchword_core::client::{CONSOLE, Source};
@@ -22,7 +22,7 @@ impl Admin {
     /// Tries a change on a copy of the state. `None`: `apply` would refuse it, or needs no help.
     pub(crate) fn preview(&self, command: &Command) -> Option<Transition> {
         let before = self.cluster.look(State::clone);
-        let needs_help = !before.rules().keeps_evidence || before.directories().next().is_some();
+        let needs_help = before.directories().next().is_some();
         if !needs_help || !matches!(command, Command::Change(_)) {
             return None;
         }

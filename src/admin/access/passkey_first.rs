@@ -38,7 +38,6 @@ impl Handler<api::SignInWithPasskey> for Admin {
         let site = self.sign_in_site(sign_in.portal, sign_in.application.as_deref()).await?;
         let site = self.replacing(site, sign_in.session.as_deref()).await?;
         let client = site.client;
-        self.cluster.look(|state| state.require(|rules| rules.has_sessions))?;
         let login = ApiLogin {
             asker: Asker::Client(client),
             id: RequestId(match sign_in.key.as_str() {

@@ -21,9 +21,7 @@ pub(super) fn alerts(
     reach: &UserScope,
     now: Timestamp,
 ) -> Vec<AlertView> {
-    // At earlier feature levels, nobody can dismiss it.
-    let open_ms = if state.rules().keeps_fraud_alerts { OPEN_MS_MAX } else { HOUR_MS };
-    let recent = statistics.frauds.iter().filter(|report| now.ms_since(report.time) < open_ms);
+    let recent = statistics.frauds.iter().filter(|report| now.ms_since(report.time) < OPEN_MS_MAX);
     let latest: BTreeMap<_, _> = recent.map(|report| (report.user, report)).collect();
     let open = latest.into_values().filter(|report| {
         statistics.dismissed_frauds.get(&report.user).is_none_or(|time| *time < report.time)

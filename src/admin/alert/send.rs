@@ -13,7 +13,7 @@ use watchword_api::AlertView;
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, compiled_here};
 use watchword_cluster::ReadError;
-use watchword_core::command::{NoteAlerts, RecordIncidents};
+use watchword_core::command::RecordIncidents;
 use watchword_core::incident::Incident;
 use watchword_core::state::State;
 
@@ -180,22 +180,13 @@ impl AlertSender {
         let stored = copied(alert_incidents(state));
         self.of_cluster.adopt(&stored, now());
         self.of_cluster.observe(alerts, to, now());
-        if state.rules().records_incidents {
-            self.record(self.of_cluster.changes(&stored)).await;
-        } else if !state.sent_alerts().is_empty() {
-            // A leader of an earlier release would take these for sent, however old they are by then.
-            let forget = self.admin.replica.propose_alone(NoteAlerts { sent: [].into() }.into());
-            if let Ok(Err(error)) = timeout(STORE_TIMEOUT, forget).await {
-                tracing::debug!(error = chain(&error), "cannot clear the sent alerts; will retry");
-            }
-        }
+        self.record(self.of_cluster.changes(&stored)).await;
     }
 
     /// Passes on what this node has seen as the leader, but could not record.
     async fn hand_over(&mut self) {
         let unrecorded = self.of_cluster.resign();
-        let can_record = self.admin.cluster.look(|state| state.rules().records_incidents);
-        if !can_record || self.record(unrecorded).await {
+        if self.record(unrecorded).await {
             self.of_cluster = Outbox::default();
         }
     }

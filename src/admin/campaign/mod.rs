@@ -109,7 +109,6 @@ impl Handler<api::RemindCampaign> for Admin {
 }
 
 fn command(state: &State, id: CampaignId, spec: CampaignSpec) -> Result<PutCampaign, AdminError> {
-    state.require(|rules| rules.has_campaigns)?;
     let campaign = spec::apply(state, state.campaign(id).map(Arc::as_ref), spec)?;
     Ok(PutCampaign { id, campaign })
 }

@@ -10,7 +10,6 @@ use watchword_core::command::{ClientFields, PutClient};
 use watchword_core::limits::ALLOWED_GROUPS_MAX;
 use watchword_core::state::State;
 
-use super::warning::Warning;
 use crate::AdminError;
 
 const FIELD: &str = "allowed_groups";
@@ -36,9 +35,6 @@ pub(super) fn change(
         ClientFields::Web(web) => (&mut web.groups, change.allowed_groups.as_ref()),
         _ => {
             let typed = change.allowed_groups.as_ref().or(released.as_ref());
-            if typed.is_some_and(|names| !names.is_empty()) {
-                state.require(|rules| rules.has_access_policies)?;
-            }
             (&mut put.policy.allowed_groups, typed)
         }
     };
@@ -68,9 +64,7 @@ fn parse(state: &State, names: &[String], old: &[Arc<str>]) -> Result<Arc<[Arc<s
         if name.is_empty() {
             return refuse("the name of an allowed group is blank; specify a group");
         }
-        // Before groups are records, there is no list to check a name against.
-        if state.rules().has_groups && !old.contains(&name) && state.group_by_name(&name).is_none()
-        {
+        if !old.contains(&name) && state.group_by_name(&name).is_none() {
             return refuse(group_not_found(state, &name));
         }
         if !groups.contains(&name) {
@@ -111,7 +105,7 @@ fn similar_group<'a>(state: &'a State, typed: &str) -> Option<&'a str> {
 }
 
 /// Warns if the application allows unknown users in vain.
-pub(super) fn unknown_users_advice(_: &State, client: &Client) -> Option<Warning> {
+pub(super) fn unknown_users_advice(_: &State, client: &Client) -> Option<Advice> {
     if client.policy.require_user_match || client.allowed_groups().is_empty() {
         return None;
     }
@@ -123,7 +117,7 @@ pub(super) fn unknown_users_advice(_: &State, client: &Client) -> Option<Warning
     // A shared policy may allow them for the sake of its other applications.
     let remedy = Remedy::edit_application(&client.name, &[("require-user-match", "yes")]);
     let remedy = client.policy.shared.is_none().then_some(remedy);
-    Some(Warning::new(Advice { text, remedy }))
+    Some(Advice { text, remedy })
 }
 
 /// Says which of the `allowed` groups are `empty`.

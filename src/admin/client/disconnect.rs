@@ -29,7 +29,6 @@ pub(super) fn warning(before: &State, after: &State, id: ClientId) -> Option<Adv
 
 /// `old` with these changes. A new preset brings its port, unless the administrator has chosen another.
 pub(super) fn changed(
-    state: &State,
     change: &PolicyChange,
     old: Option<&DisconnectRule>,
 ) -> Result<Option<Arc<DisconnectRule>>, AdminError> {
@@ -38,7 +37,6 @@ pub(super) fn changed(
         (Some(text), _) => parse_attributes(text)?,
         (None, Some(old)) => old.attributes.clone(),
     };
-    state.require(|rules| rules.knows_gateways)?;
     let own_port = old.filter(|old| old.port != default_port(&old.attributes)).map(|old| old.port);
     let rule = DisconnectRule {
         target: match &change.disconnect_address {

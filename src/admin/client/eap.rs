@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
-use watchword_api::{Advice, ClientType, Remedy, listed, quoted};
+use watchword_api::{Advice, ClientType, Remedy, listed};
 use watchword_core::client::{Client, ClientPolicy, EapMethod, FirstFactor, Source};
 use watchword_core::directory::DirectoryKind;
 use watchword_core::state::State;
 
-use super::warning::Warning;
 use crate::{AdminError, https};
 
 pub(super) fn parse(names: &[String]) -> Result<Arc<[EapMethod]>, AdminError> {
@@ -41,7 +40,7 @@ pub(super) fn check(kind: ClientType, policy: &ClientPolicy) -> Result<(), Admin
 }
 
 /// Warns of a method that cannot work as things are.
-pub(super) fn advice(state: &State, client: &Client) -> Option<Warning> {
+pub(super) fn advice(state: &State, client: &Client) -> Option<Advice> {
     let (name, policy) = (&client.name, &client.policy);
     let those = |fits: fn(EapMethod) -> bool| {
         let fitting = policy.eap.iter().filter(|method| fits(**method));
@@ -53,11 +52,7 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<Warning> {
         let text = format!(
             "application {name} cannot use {methods} until a cluster certificate is installed"
         );
-        let released = format!(
-            "client {name} cannot use {methods} until the cluster has a certificate, which all nodes \
-             show to devices: run watchword certificate upload"
-        );
-        return Some(Warning { advice: Advice::new(text, Remedy::UploadCertificate), released });
+        return Some(Advice::new(text, Remedy::UploadCertificate));
     }
     let methods = those(|method| !method.carries_text())?;
     (!checks_mschap(state, &policy.first_factor)).then(|| {
@@ -67,17 +62,12 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<Warning> {
              PEAP with GTC"
         );
         let remedy = Remedy::edit_application(name, &[("eap", "ttls-pap,peap-gtc")]);
-        let released = format!(
-            "client {name} offers {methods}, but an LDAP directory cannot check MS-CHAPv2: add a winbind \
-             directory, or run watchword client edit {} --eap ttls-pap,peap-gtc",
-            quoted(name)
-        );
-        Warning { advice: Advice::new(text, remedy), released }
+        Advice::new(text, remedy)
     })
 }
 
 /// Warns of a certificate that Windows may reject in the client's tunnels.
-pub(super) fn certificate_advice(state: &State, client: &Client) -> Option<Warning> {
+pub(super) fn certificate_advice(state: &State, client: &Client) -> Option<Advice> {
     if !client.policy.eap.iter().any(|method| method.has_tunnel()) {
         return None;
     }
@@ -87,8 +77,7 @@ pub(super) fn certificate_advice(state: &State, client: &Client) -> Option<Warni
         client.name,
         https::eap::defects(state)?
     );
-    let advice = Advice::new(text, Remedy::UploadEapCertificate);
-    Some(Warning { released: advice.to_string(), advice })
+    Some(Advice::new(text, Remedy::UploadEapCertificate))
 }
 
 /// The methods for a new client whose product usually sends `usual`. If its sources cannot check

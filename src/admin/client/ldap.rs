@@ -61,8 +61,8 @@ impl Admin {
         policy: &ClientPolicy,
         change: &LdapClientChange,
     ) -> Result<LdapClient, AdminError> {
-        let allows_listing = state.rules().has_attributes;
-        let client = changed(&LdapClient { allows_listing, ..LdapClient::new([].into()) }, change)?;
+        let client =
+            changed(&LdapClient { allows_listing: true, ..LdapClient::new([].into()) }, change)?;
         refuse_shared_address(state, id, &client)?;
         let behind = Behind::of(state, policy)?;
         if let Some(behind) = behind {

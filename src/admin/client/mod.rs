@@ -25,7 +25,6 @@ mod setup;
 mod shared_address;
 mod signing_key;
 mod timeout_advice;
-mod warning;
 mod web;
 
 use std::sync::Arc;
@@ -46,7 +45,6 @@ use watchword_core::command::{
 use watchword_core::id::ClientId;
 use watchword_core::state::State;
 
-use self::warning::Warning;
 use super::client::dictionary::names;
 use super::{Admin, AdminError, Handler};
 use crate::history::security::exception_kinds;
@@ -202,7 +200,7 @@ impl Handler<api::EditApplication> for Admin {
                 .filter(|_| self.draft.is_none()),
         );
         for advice in warnings {
-            Warning::new(advice).add_to(&mut shown.record);
+            shown.record.warn(advice);
         }
         Ok(shown)
     }
@@ -246,16 +244,16 @@ impl Handler<api::ShowApplication> for Admin {
         let (id, client) = find_client(&state, &op.name)?;
         let mut shown = view(&state, &*names(&state)?, id, client);
         if let Some(warning) = self.secret_advice(&state, id, client) {
-            warning.add_to(&mut shown);
+            shown.warn(warning);
         }
         if let Some(advice) = remembered_address::advice(&state, id, client) {
-            Warning::new(advice).add_to(&mut shown);
+            shown.warn(advice);
         }
         // A web application has this warning in its set-up.
         let groups = &client.policy.allowed_groups;
         let empty = self.empty_groups(&state, groups).await?;
         if let Some(text) = allowed_groups::empty_warning(groups, &empty) {
-            Warning::new(text.into()).add_to(&mut shown);
+            shown.warn(text.into());
         }
         // No user is exempt at the built-in applications, even under a shared policy.
         if ![CONSOLE, PORTAL].contains(&id) {
@@ -358,13 +356,13 @@ fn view(state: &State, names: &Dictionary, id: ClientId, client: &Client) -> Cli
         web::source_advice,
     ];
     for warning in checks.iter().filter_map(|check| check(state, client)) {
-        warning.add_to(&mut shown);
+        shown.warn(warning);
     }
     for advice in ineffective::advice(state, id, client) {
-        Warning::new(advice).add_to(&mut shown);
+        shown.warn(advice);
     }
     for advice in passkey_rule::advice(state, &client.policy.passkeys, [id].into_iter()) {
-        Warning::new(advice).add_to(&mut shown);
+        shown.warn(advice);
     }
     match &client.kind {
         ClientKind::Radius(radius) => protocol::radius_view(state, (id, radius), shown),

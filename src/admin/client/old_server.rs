@@ -1,6 +1,6 @@
 //! A client's old server, as administrators set and see it.
 
-use watchword_api::{Advice, OldServerView, PolicyChange, Remedy, quoted};
+use watchword_api::{Advice, OldServerView, PolicyChange, Remedy};
 use watchword_base::clock;
 use watchword_core::client::{Client, PORTAL};
 use watchword_core::login::old_server::OldServer;
@@ -8,7 +8,6 @@ use watchword_core::state::State;
 
 use super::invalid;
 use super::policy::{date_text, parse_date};
-use super::warning::Warning;
 use crate::AdminError;
 use crate::directory::find_directory;
 
@@ -46,7 +45,7 @@ pub(crate) fn view(state: &State, old: OldServer) -> OldServerView {
 }
 
 /// Warns if people who have not moved cannot get in, or could be moved by somebody else.
-pub(super) fn advice(state: &State, client: &Client) -> Option<Warning> {
+pub(super) fn advice(state: &State, client: &Client) -> Option<Advice> {
     let old = view(state, client.policy.old_server?);
     let Some(day) = old.until.as_ref().filter(|_| old.is_asked) else {
         let text = format!(
@@ -55,24 +54,13 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<Warning> {
             old.period()
         );
         let remedy = Remedy::edit_application(&client.name, &[("old-server-until", "DATE")]);
-        let released = format!(
-            "the old server is no longer asked ({}), so people without a method are refused: to go on, run \
-             watchword client edit {} --old-server-until DATE",
-            old.period(),
-            quoted(&client.name)
-        );
-        return Some(Warning { advice: Advice::new(text, remedy), released });
+        return Some(Advice::new(text, remedy));
     };
     let grace = state.client(PORTAL)?.policy.exemptions.unenrolled_until?;
     (grace > clock::now()).then(|| {
         let text = "anyone who knows a user's password can enrol that user's first method in the portal; \
          require the legacy MFA server for the portal as well";
         let values = [("old-server", old.directory.as_str()), ("old-server-until", day)];
-        let released = format!(
-            "the portal lets anybody who knows a password add that person's first method: to demand the old \
-             second factor there, run watchword client edit portal --old-server {} --old-server-until {day}",
-            quoted(&old.directory)
-        );
-        Warning { advice: Advice::new(text, Remedy::edit_application("portal", &values)), released }
+        Advice::new(text, Remedy::edit_application("portal", &values))
     })
 }

@@ -13,11 +13,7 @@ use watchword_core::user::strength::{PasskeyGrade, PasskeyModel, PasskeyRule};
 use crate::AdminError;
 
 /// Returns `old` with these changes.
-pub(super) fn changed(
-    state: &State,
-    change: &PolicyChange,
-    old: &PasskeyRule,
-) -> Result<PasskeyRule, AdminError> {
+pub(super) fn changed(change: &PolicyChange, old: &PasskeyRule) -> Result<PasskeyRule, AdminError> {
     let rule = PasskeyRule {
         grade: change.passkeys.map_or(old.grade, PasskeyGrade::from),
         models: match &change.passkey_models {
@@ -25,9 +21,6 @@ pub(super) fn changed(
             None => old.models.clone(),
         },
     };
-    if rule != PasskeyRule::default() {
-        state.require(|rules| rules.grades_passkeys)?;
-    }
     Ok(rule)
 }
 
@@ -64,7 +57,7 @@ pub(crate) fn advice(
                     no passkey is accepted";
         all.push(Advice::new(text, Remedy::AddPasskeyRoot));
     }
-    if state.rules().grades_passkeys && clients.any(|client| client == CONSOLE) {
+    if clients.any(|client| client == CONSOLE) {
         all.extend(administrators_advice(state));
     }
     all

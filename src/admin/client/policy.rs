@@ -50,8 +50,7 @@ pub(super) fn user_source_by_default(
         }
         ClientType::PrivacyIdea | ClientType::Adfs | ClientType::Entra | ClientType::Ldap => false,
     };
-    let is_known = state.rules().knows_password_source
-        && state.directory_by_name(PasswordSources::USER_SOURCE).is_none();
+    let is_known = state.directory_by_name(PasswordSources::USER_SOURCE).is_none();
     (fits && is_known).then(|| PasswordSources::USER_SOURCE.into())
 }
 
@@ -304,16 +303,13 @@ fn changed(
         },
         expiries: old.expiries.clone(),
         shared: old.shared,
-        passkeys: passkey_rule::changed(state, change, &old.passkeys)?,
-        disconnect: disconnect::changed(state, change, old.disconnect.as_deref())?,
+        passkeys: passkey_rule::changed(change, &old.passkeys)?,
+        disconnect: disconnect::changed(change, old.disconnect.as_deref())?,
     };
     policy.expiries =
         expiry::changed(state, change.expiries.as_deref(), &old.rules(), &policy.rules())?;
     if change.expiries.iter().flatten().any(|expiry| expiry.may_have_passed) {
         policy.set_rules(policy.rules().at(clock::now().max(state.time())));
-    }
-    if !policy.denied_networks.is_empty() || !policy.expiries.is_empty() {
-        state.require(|rules| rules.has_access_policies)?;
     }
     Ok(policy)
 }

@@ -4,6 +4,7 @@
 //! the same moment, the RADIUS front drops the requests that fit both clients.
 
 use ipnet::IpNet;
+use watchword_api::Advice;
 use watchword_base::clock;
 use watchword_core::client::{Client, RadiusClient};
 use watchword_core::command::{ClientFields, PutClient};
@@ -12,7 +13,6 @@ use watchword_core::sealed::Sealed;
 use watchword_core::state::State;
 use watchword_keys::Owner;
 
-use super::warning::Warning;
 use crate::{Admin, AdminError};
 
 impl Admin {
@@ -64,7 +64,7 @@ impl Admin {
         state: &State,
         id: ClientId,
         client: &Client,
-    ) -> Option<Warning> {
+    ) -> Option<Advice> {
         let radius = client.radius()?;
         let secrets = radius.secrets(clock::now());
         let is_told_by_name = |other: &RadiusClient| {
@@ -78,12 +78,7 @@ impl Admin {
              secret for each",
             client.name
         );
-        let released = format!(
-            "clients {} and {other} have the same shared secret, so a gateway can get the other's \
-             policy by changing its NAS-Identifier: give each a secret of its own",
-            client.name
-        );
-        Some(Warning { advice: text.into(), released })
+        Some(text.into())
     }
 
     /// The other clients that have one of the `secrets` of client `id`, and for which `is_beside`

@@ -46,7 +46,7 @@ impl Handler<api::ListSigningKeys> for Admin {
 #[compiled_here]
 impl Handler<api::AddSigningKey> for Admin {
     async fn handle(&self, op: api::AddSigningKey) -> Result<SigningKeyView, AdminError> {
-        self.state().await?.require(|rules| rules.has_web_clients)?;
+        self.follow_data_key().await?;
         let id = SigningKeyId(self.draw()?);
         let (purpose, delay_ms) = match op.body.purpose {
             SigningPurpose::Tokens => (KeyPurpose::Tokens, Some(NOTICE_MS)),
@@ -111,7 +111,6 @@ impl Admin {
 
     async fn add_missing_saml_key(&self) -> Result<(), AdminError> {
         let state = self.state().await?;
-        state.require(|rules| rules.has_web_clients)?;
         if state.has_signing_key(KeyPurpose::Saml) {
             return Ok(());
         }

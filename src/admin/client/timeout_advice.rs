@@ -1,19 +1,17 @@
 //! Compares how long a client waits with the time that users have to answer on their phones.
 
-use watchword_api::{Advice, Remedy, quoted};
+use watchword_api::{Advice, Remedy};
 use watchword_core::client::Client;
 use watchword_core::factor::Factor;
 use watchword_core::limits::CLIENT_TIMEOUT_MS;
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
 
-use super::warning::Warning;
-
 /// Seconds that the time-out should be longer than the users' time: the answer has to travel, too.
 const MARGIN: u64 = 10;
 
 /// Warns if a client waits for too short a time.
-pub(super) fn advice(state: &State, client: &Client) -> Option<Warning> {
+pub(super) fn advice(state: &State, client: &Client) -> Option<Advice> {
     // Programs, plug-ins and web applications do not wait for their users.
     if client.kind.calls_api() || client.privacyidea().is_some() || client.web().is_some() {
         return None;
@@ -48,27 +46,13 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<Warning> {
     let finding = format!(
         "application {name} times out after {waits} s, but users have {seconds} s to {how}"
     );
-    let released = |mend: String| {
-        let how = if key == "app.seconds" { "approve in the app" } else { "answer a call" };
-        format!(
-            "client {name} waits for {waits} s, but users have {seconds} s to {how} ({key}): {mend}"
-        )
-    };
     if waits >= most {
-        let advice = Advice::new(finding, Remedy::apply_settings([(key, most)]));
-        return Some(Warning {
-            advice,
-            released: released(format!("run watchword settings set {key} {most}")),
-        });
+        return Some(Advice::new(finding, Remedy::apply_settings([(key, most)])));
     }
     let timeout = (seconds + MARGIN).min(most);
     let text = format!(
         "{finding}; set the timeout to {timeout} s, both in the application and in Watchword"
     );
     let remedy = Remedy::edit_application(name, &[("timeout", &format!("{timeout}s"))]);
-    let released = released(format!(
-        "set its own time-out to {timeout} s, and run watchword client edit {} --timeout {timeout}s",
-        quoted(name)
-    ));
-    Some(Warning { advice: Advice::new(text, remedy), released })
+    Some(Advice::new(text, remedy))
 }

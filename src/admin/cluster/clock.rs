@@ -56,13 +56,9 @@ impl Admin {
 fn jump_warning(state: &State, now: Timestamp) -> Option<String> {
     let days = Some(now.ms_since(state.time()) / DAY_MS).filter(|days| *days > 0)?;
     let plural = if days == 1 { "" } else { "s" };
-    let logs = if state.rules().protects_logs {
-        "No log records are deleted until their retention period has really passed."
-    } else {
-        "Log records that are too old by this time are deleted permanently, also from backups."
-    };
     Some(format!(
         "This clock is {days} day{plural} ahead of the latest log entry. Accepting it permanently ends \
-         the sessions, exemptions, API keys and invitations that expire by then. {logs}"
+         the sessions, exemptions, API keys and invitations that expire by then. No log records are deleted \
+         until their retention period has really passed."
     ))
 }

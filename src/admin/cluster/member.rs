@@ -247,7 +247,7 @@ impl Admin {
         if self.cluster.state().nodes().authority().is_some() {
             return Ok(());
         }
-        match self.propose(Command::Found(found)).await {
+        match self.replica.propose_alone(Command::Found(found)).await {
             Err(AdminError::Refused(Refusal::FoundedAlready)) => Ok(()),
             founded => founded,
         }
@@ -383,15 +383,13 @@ impl Admin {
         if !spec.outbound_only {
             reachability::check(&spec.address, bearer.source).await?;
         }
-        // Nobody has asked for a default name, so an earlier feature level does without it.
-        let has_sites = self.cluster.look(|state| state.rules().has_sites);
         let admit = AdmitNode {
             token: bearer.token,
             address: spec.address.into(),
             public_key: spec.public_key.into(),
             vote: if spec.votes { VotePolicy::Automatic } else { VotePolicy::Never },
             name: spec.name.map(Into::into),
-            host_name: spec.host_name.filter(|_| has_sites).map(Into::into),
+            host_name: spec.host_name.map(Into::into),
             site: spec.site.map(Into::into),
             is_witness: spec.is_witness,
         };

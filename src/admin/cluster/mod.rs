@@ -9,6 +9,7 @@ pub(crate) mod ldap_ports;
 pub(crate) mod lease;
 mod left_behind;
 pub(crate) mod member;
+pub(crate) mod outdated;
 pub(crate) mod per_node;
 mod radius_ports;
 pub(crate) mod reachability;

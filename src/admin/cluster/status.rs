@@ -11,10 +11,12 @@ use watchword_base::clock::rfc3339;
 use watchword_cluster::{Cluster, DataKind, DataTransfer, Role};
 use watchword_core::format::FEATURE_LEVEL;
 
+use super::outdated::WAITING;
 use super::site;
 use crate::alert::readiness;
 use crate::freshness::age_of;
 use crate::{Admin, AdminError, Handler, gateway};
+use watchword_api::AlertCode;
 use watchword_base::{clock, compiled_here};
 use watchword_keys::certificate::{ExpiryWarning, end};
 
@@ -48,6 +50,11 @@ impl Admin {
         // Balancers must go on sending clients to a deputy that is alone.
         if self.serves_alone() {
             (status.ready, status.not_ready, status.not_ready_code) = (true, None, None);
+        }
+        if status.ready && state.is_outdated() {
+            status.ready = false;
+            status.not_ready = Some(WAITING.to_owned());
+            status.not_ready_code = Some(AlertCode::NodeNotReady);
         }
         let shown = self.shown.iter().filter_map(|(name, shown)| certificate(name, &shown.chain()));
         status.certificates.extend(shown);

@@ -3,7 +3,7 @@
 //!
 //! Until then, nodes of both releases decide alike, and going back to the old release is possible.
 
-use watchword_api::{self as api, DryRun, NodeRelease, RealmInUse, SettingsEdit, UpgradeView};
+use watchword_api::{self as api, DryRun, NodeRelease, SettingsEdit, UpgradeView};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
 use watchword_cluster::Cluster;
@@ -21,17 +21,13 @@ impl Handler<api::ShowUpgrade> for Admin {
         let state = self.state_for(api::ShowUpgrade::NEEDS).await?;
         let deadline = Schedule::of(&state).and_then(|schedule| schedule.deadline);
         let deadline = if state.feature_level() < FEATURE_LEVEL { deadline } else { None };
-        let realms = (!state.rules().matches_issued_names).then(|| state.unlisted_realms());
-        let realms = realms.into_iter().flatten();
         Ok(UpgradeView {
             feature_level: state.feature_level(),
             newest: FEATURE_LEVEL,
             nodes: releases(&self.cluster),
             finishes_at: deadline.as_ref().map(|it| rfc3339(it.at)),
             postponed_by: deadline.and_then(|it| it.postponed_by),
-            realms: realms
-                .map(|(it, sign_ins)| RealmInUse { realm: it.to_string(), sign_ins })
-                .collect(),
+            realms: Vec::new(),
             limited_administrators: state
                 .administrators_without_own_factor()
                 .map(|user| state.own_name(user).to_string())
@@ -46,7 +42,7 @@ impl Handler<api::PreviewUpgrade> for Admin {
         let state = self.state_for(api::PreviewUpgrade::NEEDS).await?;
         // A role for some groups must not learn the names of others.
         state.check_permission(&self.context.actor, api::Permission::SeeUsers, None)?;
-        let mut preview = self.sync.preview_upgrade(&state).await;
+        let mut preview = api::UpgradePreview::default();
         if state.feature_level() >= FEATURE_LEVEL {
             return Ok(preview);
         }
@@ -82,10 +78,9 @@ impl Handler<api::FinishUpgrade> for Admin {
                 }
             }
         }
-        // Older levels lack the setting, so it can only follow. Whatever could refuse it is checked first.
-        let realms = self.realms_to_keep(&view.realms, op.body.keep_realms).await?;
+        let realms = self.realms_to_keep(op.body.keep_realms.unwrap_or_default()).await?;
         if view.feature_level < FEATURE_LEVEL {
-            self.enable_newest().await?;
+            self.propose(EnableFeature { level: FEATURE_LEVEL }.into()).await?;
         }
         if let Some(body) = realms {
             self.call(api::EditSettings { query: DryRun::default(), body }).await?;
@@ -149,19 +144,8 @@ impl Admin {
     /// The change of the settings that keeps the `chosen` realms. `None`: none is kept.
     async fn realms_to_keep(
         &self,
-        in_use: &[RealmInUse],
-        chosen: Option<Vec<String>>,
+        mut chosen: Vec<String>,
     ) -> Result<Option<SettingsEdit>, AdminError> {
-        let Some(mut chosen) = chosen else {
-            if in_use.is_empty() {
-                return Ok(None);
-            }
-            let all = Vec::from_iter(in_use.iter().map(|it| it.realm.as_str())).join(",");
-            return Err(AdminError::Conflict(format!(
-                "users have signed in with domain names that would no longer be accepted; choose \
-                 which to keep with --keep-realms {all} or --keep-realms none"
-            )));
-        };
         if chosen.is_empty() {
             return Ok(None);
         }
@@ -176,9 +160,8 @@ impl Admin {
         Ok(Some(edit))
     }
 
-    /// Makes the cluster decide by the newest rules: for a new cluster, and for one whose nodes all
-    /// know them.
+    /// Makes a new cluster decide by the newest rules.
     pub async fn enable_newest(&self) -> Result<(), AdminError> {
-        self.propose(EnableFeature { level: FEATURE_LEVEL }.into()).await
+        self.replica.propose_alone(EnableFeature { level: FEATURE_LEVEL }.into()).await
     }
 }

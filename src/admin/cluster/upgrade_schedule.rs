@@ -134,9 +134,6 @@ impl UpgradeFinisher {
         if known.feature_level() >= FEATURE_LEVEL {
             return self.remove_schedule(&known).await;
         }
-        if !known.rules().records_incidents {
-            return Ok(());
-        }
         self.replica.cluster.ask_members().await;
         let nodes = releases(&self.replica.cluster);
         let state = self.replica.state().await?;

@@ -69,8 +69,7 @@ pub(super) fn add_id(state: &State, section: Section, name: &str, record: &mut V
         let group = state.group_by_name(name).filter(|_| section == Section::Groups);
         group.map(|(id, group)| group.origin.as_ref().map_or(id.0, |origin| origin.object.0))
     };
-    // Release 1.0 would refuse the field after a rollback.
-    if let Some(id) = id.filter(|_| state.rules().has_transactions) {
+    if let Some(id) = id {
         let text = HEXLOWER.encode(&[&checksum(state, name, record)[..], &id].concat());
         document::set(record, "", ID_FIELD, text.into());
     }

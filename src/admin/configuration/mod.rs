@@ -11,7 +11,6 @@ mod plan;
 mod reference;
 mod saved_plan;
 mod section;
-mod stepwise;
 mod warning;
 mod widening;
 
@@ -31,7 +30,6 @@ use crate::{Admin, AdminError, Handler, Repetition, setting};
 impl Handler<api::ExportConfiguration> for Admin {
     async fn handle(&self, _: api::ExportConfiguration) -> Result<ConfigurationExport, AdminError> {
         let state = self.state_for(api::ExportConfiguration::NEEDS).await?;
-        state.require(|rules| rules.has_access_policies)?;
         let records = Records { keys: &self.keys, dictionary: &*names(&state)?, state };
         let (mut configuration, mut omitted) = (Configuration::new(), Vec::new());
         for section in Section::ALL {
@@ -59,7 +57,6 @@ impl Handler<api::ApplyConfiguration> for Admin {
     async fn handle(&self, op: api::ApplyConfiguration) -> Result<ConfigurationPlan, AdminError> {
         self.fingerprinter.catch_up().await?;
         let before = self.state_for(api::ApplyConfiguration::NEEDS).await?;
-        before.require(|rules| rules.has_access_policies)?;
         // Also without a change: a plan tells whether a secret is the stored one.
         for section in op.body.configuration.keys().flat_map(|name| Section::named(name)) {
             for permission in section.to_view().iter().chain(section.to_edit()) {
@@ -79,10 +76,6 @@ impl Handler<api::ApplyConfiguration> for Admin {
         };
         let Planned { mut plan, events } = planner.plan().await?;
         let change = Transition { before, after: draft.state() };
-        let has_transactions = change.before.rules().has_transactions;
-        if !has_transactions {
-            stepwise::check(&change, &plan.changes)?;
-        }
         for planned in &mut plan.changes {
             planned.widens_access = widening::of(&change, planned)?;
         }
@@ -110,11 +103,7 @@ impl Handler<api::ApplyConfiguration> for Admin {
         if op.query.dry_run {
             return Ok(plan);
         }
-        if has_transactions {
-            self.commit(&draft, file).await?;
-        } else {
-            stepwise::apply(&live, &dictionary, configuration, &plan.changes).await?;
-        }
+        self.commit(&draft, file).await?;
         Ok(plan)
     }
 

@@ -265,7 +265,6 @@ pub(super) fn resolve_first_factor(
         if named.len() > 1 {
             return Err(AdminError::invalid("user-source cannot be combined with other sources"));
         }
-        state.require(|rules| rules.knows_password_source)?;
         return Ok(FirstFactor::UserSource(state.user_sources()));
     }
     let source = |named: &PasswordSource| match named {

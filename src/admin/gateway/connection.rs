@@ -37,7 +37,6 @@ impl Handler<api::DisconnectUser> for Admin {
     async fn handle(&self, op: api::DisconnectUser) -> Result<Vec<ConnectionView>, AdminError> {
         let state = self.state().await?;
         let (user, _) = self.find_visible(&state, api::DisconnectUser::NEEDS, &op.user)?;
-        state.require(|rules| rules.knows_gateways)?;
         self.propose(DisconnectUser { user }.into()).await?;
         Ok(connections_of(&self.cluster.state(), user))
     }
@@ -115,7 +114,6 @@ fn review(
     review: &DisconnectReview,
     decision: DisconnectDecision,
 ) -> Result<Command, AdminError> {
-    state.require(|rules| rules.knows_gateways)?;
     let (client, _) = find_client(state, &review.application)?;
     Ok(ReviewDisconnects { client, version: review.version, decision }.into())
 }

@@ -22,7 +22,6 @@ use crate::{Admin, AdminError, Handler};
 impl Handler<api::StartDrill> for Admin {
     async fn handle(&self, op: api::StartDrill) -> Result<DrillView, AdminError> {
         let state = self.state_for(api::StartDrill::NEEDS).await?;
-        state.require(|rules| rules.knows_gateways)?;
         let statuses = self.statuses(&state).await;
         self.propose(plan(&state, &self.cluster.status(), &statuses, &op.body)?.into()).await?;
         latest(&self.cluster.state())

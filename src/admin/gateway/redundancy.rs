@@ -39,7 +39,6 @@ pub(crate) struct LatestRequest {
 impl Handler<api::ListGateways> for Admin {
     async fn handle(&self, op: api::ListGateways) -> Result<GatewaysView, AdminError> {
         let state = self.state_for(api::ListGateways::NEEDS).await?;
-        state.require(|rules| rules.knows_gateways)?;
         let only = op
             .query
             .application

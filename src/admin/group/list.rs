@@ -25,8 +25,7 @@ impl Handler<api::ListGroups> for Admin {
         let reach = state.reach(&self.context.actor, api::ListGroups::NEEDS)?;
         query.source.as_deref().map(|name| find_source(&state, name)).transpose()?;
         query.after.iter().try_for_each(|name| check_visible(&reach, name))?;
-        let needs_counts =
-            query.enrolled || query.sort == Some(GroupOrder::Enrolled) || !state.rules().has_groups;
+        let needs_counts = query.enrolled || query.sort == Some(GroupOrder::Enrolled);
         let counts = if needs_counts { Some(self.count_by_group(&state).await?) } else { None };
         let actor = self.context.actor.clone();
         let listed =

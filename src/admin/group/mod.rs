@@ -24,7 +24,7 @@ use crate::{Admin, AdminError, Handler};
 impl Handler<api::AddGroup> for Admin {
     async fn handle(&self, op: api::AddGroup) -> Result<GroupView, AdminError> {
         let (id, name) = (GroupId(self.draw()?), new_name(&op.body)?);
-        self.state().await?.require(|rules| rules.has_groups)?;
+        self.state().await?;
         self.propose(AddGroup { id, name, origin: None }.into()).await?;
         self.group_by_id(id).await
     }
@@ -139,7 +139,6 @@ impl Admin {
         name: &str,
     ) -> Result<GroupEntry<'a>, AdminError> {
         state.check_permission(&self.context.actor, permission, None)?;
-        state.require(|rules| rules.has_groups)?;
         state.group_by_name(name).ok_or_else(|| not_found(name))
     }
 }

@@ -15,10 +15,6 @@ use crate::client::allowed_groups::group_not_found;
 
 /// Checks the names of groups in `command`.
 pub(crate) fn check_group_names(state: &State, command: &Command) -> Result<(), AdminError> {
-    // Before groups are records, there is no list to check a name against.
-    if !state.rules().has_groups {
-        return Ok(());
-    }
     match command {
         Command::Change(change) => check_group_names(state, &change.command),
         Command::IfUnchanged(guarded) => check_group_names(state, &guarded.command),

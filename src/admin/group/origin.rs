@@ -24,7 +24,6 @@ impl Handler<api::SyncGroups> for Admin {
     async fn handle(&self, op: api::SyncGroups) -> Result<GroupSyncReport, AdminError> {
         let GroupSyncSpec { source: name, groups } = op.body;
         let state = self.state_for(api::SyncGroups::NEEDS).await?;
-        state.require(|rules| rules.has_groups)?;
         let (id, source) = find_source(&state, &name)?;
         if source.directory().is_none() {
             let reason = format!(

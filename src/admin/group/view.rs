@@ -61,11 +61,7 @@ impl<'a> GroupViews<'a> {
 
     /// The names of all groups, in any order.
     pub(super) fn names(&self) -> Vec<&str> {
-        if self.state.rules().has_groups {
-            self.state.groups().map(|(_, group)| &*group.name).collect()
-        } else {
-            self.counts.iter().flat_map(|counts| counts.keys()).map(|name| &**name).collect()
-        }
+        self.state.groups().map(|(_, group)| &*group.name).collect()
     }
 
     /// The group with this name. One without a record is shown as local.

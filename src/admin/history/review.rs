@@ -68,7 +68,6 @@ impl Handler<api::RevertChanges> for Admin {
         let reviewing =
             self.history.review(&self.context.actor, &op.body.review, Some(selected.clone()));
         let Reviewed { state, mut findings, .. } = reviewing.await?;
-        state.require(|rules| rules.traces_changes)?;
         if let Some(number) = selected.iter().find(|number| !findings.contains_key(number)) {
             return Err(AdminError::field(
                 "changes",

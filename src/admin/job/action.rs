@@ -119,7 +119,7 @@ impl Action {
             Some(Plan::of(command, [Step::Change(user, UserStep::Act(undo))]))
         };
         let lasting = |command: Command| Some(Plan::of(command, []));
-        let if_unchanged = |command| guarded(state, RecordVersion::user(state, user), command);
+        let if_unchanged = |command| guarded(RecordVersion::user(state, user), command);
         let is_meant =
             |only: &Option<String>, text: &str| only.as_ref().is_none_or(|it| it == text);
         let exemption = |client| {
@@ -256,10 +256,7 @@ impl Action {
                 })
             }
             Self::Unlink => record.link.as_ref().and_then(|_| lasting(UnlinkUser { user }.into())),
-            Self::Delete => {
-                let undo = state.rules().keeps_deleted_users.then_some(Step::Restore(user));
-                Some(Plan::of(DeleteUser { user }, undo))
-            }
+            Self::Delete => Some(Plan::of(DeleteUser { user }, [Step::Restore(user)])),
         })
     }
 

@@ -9,7 +9,6 @@ use watchword_base::compiled_here;
 use watchword_base::text::CodePages;
 use watchword_core::State;
 use watchword_core::command::ChangeOrigin;
-use watchword_core::format::Rules;
 use watchword_core::id::UserId;
 use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
@@ -71,9 +70,8 @@ impl Handler<api::PrepareImport> for Admin {
         let overwrite = op.body.overwrite;
         let work = if overwrite { Work::OverwritingImport } else { Work::Import };
         work.check(&state, &self.context.actor)?;
-        let rules = state.rules();
         let is_update_only = op.body.update_only;
-        let table = watchword_cluster::off_thread(move || read(&op.body, rules)).await;
+        let table = watchword_cluster::off_thread(move || read(&op.body)).await;
         let Table { columns, lines, notes, digest } =
             table.map_err(|_| AdminError::UnexpectedResult)??;
         let worker = Requester::of(&self.context.actor)?.acting(self, &self.context.from);
@@ -101,7 +99,7 @@ impl Handler<api::PrepareImport> for Admin {
 }
 
 /// Blocks.
-fn read(file: &ImportFile, rules: Rules) -> Result<Table, AdminError> {
+fn read(file: &ImportFile) -> Result<Table, AdminError> {
     let bytes = BASE64.decode(file.table.as_bytes());
     let bytes = bytes.map_err(|_| AdminError::field("table", "the file is not base64-encoded"))?;
     let country = file.country.as_deref().map(str::parse::<api::Country>).transpose();
@@ -113,9 +111,6 @@ fn read(file: &ImportFile, rules: Rules) -> Result<Table, AdminError> {
     };
     let rows = read_rows(bytes.as_slice(), &Reading { pages, country });
     let mut rows = rows.map_err(|error| AdminError::field("table", error.to_string()))?;
-    if !rules.has_attributes {
-        rows = rows.without_name_attributes();
-    }
     let (mut lines, mut list_items) = (Vec::new(), 0);
     while let Some((number, row)) = rows.next() {
         if lines.len() == ROWS_MAX {

@@ -197,8 +197,7 @@ impl Jobs {
         later: &LaterChanges,
     ) -> Result<Option<Plan>, AdminError> {
         let now = clock::now().max(state.time());
-        let if_unchanged =
-            |command: Command| guarded(state, RecordVersion::user(state, user), command);
+        let if_unchanged = |command: Command| guarded(RecordVersion::user(state, user), command);
         let undoing = |step: UserStep| [Step::Change(user, step)];
         let held = |names: &[String], is_held: bool| -> Result<Vec<FullName>, AdminError> {
             let names = names.iter().map(|name| FullName::canonical(name));

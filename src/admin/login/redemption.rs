@@ -2,7 +2,7 @@
 //! login that completes each.
 
 use watchword_api::{self as api, ChoicesView, PORTAL_PAGE};
-use watchword_base::{clock, compiled_here};
+use watchword_base::compiled_here;
 use watchword_core::client::FirstFactor;
 use watchword_core::command::RedeemLogin;
 use watchword_core::id::{ClientId, RequestId, UserId};
@@ -62,11 +62,7 @@ impl Handler<api::RedeemAuthentication> for Admin {
             return Err(AdminError::field("sign_in", reason));
         }
         let user = state.named(&spec.username).map(|(id, _)| id);
-        // Below feature level 5, `apply` checks less.
-        let has_lapsed = state.evidence_of(spec.attempt).is_some_and(|evidence| {
-            !state.rules().keeps_evidence && !state.upholds(user, &evidence, clock::now())
-        });
-        if has_lapsed || user.is_some_and(|id| is_namesake(&state, client, id, &spec.username)) {
+        if user.is_some_and(|id| is_namesake(&state, client, id, &spec.username)) {
             return Err(Refusal::NotRedeemable.into());
         }
         let redemption = Redemption {

@@ -209,7 +209,7 @@ fn note(before: &State, user: UserId, asker: Asker, status: &LoginStatus) -> Com
         }
         .to_owned(),
     };
-    let first_attempt = before.rules().has_recovery.then(|| before.attempts().next());
+    let first_attempt = Some(before.attempts().next());
     NoteVerification { user, result: result.into(), first_attempt }.into()
 }
 

@@ -9,8 +9,7 @@ use tokio::time::sleep;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_cluster::off_thread;
-use watchword_core::access::lapse::{GrantRecord, LapsedGrant};
-use watchword_core::command::{EndAccess, EndClientSession, EndLapsedGrants, EndLapsedSessions};
+use watchword_core::command::EndLapsedGrants;
 use watchword_core::time::Timestamp;
 use watchword_core::{Command, State};
 
@@ -49,22 +48,7 @@ impl Admin {
 /// The commands that end what has lapsed at `now`. Blocks.
 fn sweep(state: &State, now: Timestamp) -> Vec<Command> {
     let lapsed = state.lapsed_grants(now);
-    if !state.rules().keeps_evidence {
-        return lapsed.filter_map(|grant| end_at_level_four(state, grant, now)).collect();
-    }
     let users: BTreeSet<_> = lapsed.map(|grant| grant.user).collect();
     let users = Vec::from_iter(users);
     users.chunks(BATCH_MAX).map(|batch| EndLapsedGrants(batch.to_vec()).into()).collect()
-}
-
-/// The command of 1.0 that ends `grant`, if there is one.
-fn end_at_level_four(state: &State, grant: LapsedGrant, now: Timestamp) -> Option<Command> {
-    match grant.record {
-        GrantRecord::Session(access) => Some(EndAccess { access }.into()),
-        GrantRecord::Tokens(session) => Some(EndClientSession { session }.into()),
-        GrantRecord::ApplicationSession { client, .. } => state
-            .has_left_application(grant.user, client, now)
-            .then(|| EndLapsedSessions(vec![(grant.user, client)]).into()),
-        GrantRecord::GatewaySession(_) => None,
-    }
 }

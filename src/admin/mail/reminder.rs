@@ -50,7 +50,7 @@ pub(crate) async fn start_reminders(
     codes: Vec<(CodeDigest, CodeSeed)>,
     for_ms: u64,
 ) -> Result<(), AdminError> {
-    if for_ms >= DAY_MS && replica.cluster.look(|state| state.rules().invites_to_portal) {
+    if for_ms >= DAY_MS {
         replica.propose_alone(StartReminders { codes, for_ms }.into()).await
     } else {
         Ok(())

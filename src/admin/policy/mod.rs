@@ -40,7 +40,6 @@ impl Handler<api::ShowPolicy> for Admin {
 impl Handler<api::AddPolicy> for Admin {
     async fn handle(&self, op: api::AddPolicy) -> Result<PolicyView, AdminError> {
         let (state, spec) = (self.state().await?, op.body);
-        state.require(|rules| rules.has_access_policies)?;
         let start = match &spec.from_application {
             Some(name) => find_client(&state, name)?.1.policy.rules(),
             None => PolicyRules::default(),
@@ -168,7 +167,6 @@ pub(crate) fn find_policy<'a>(
     state: &'a State,
     name: &str,
 ) -> Result<(PolicyId, &'a SharedPolicy), AdminError> {
-    state.require(|rules| rules.has_access_policies)?;
     let found = state.policy_by_name(name);
     found.ok_or_else(|| AdminError::NotFound { what: "policy", name: name.to_owned() })
 }

@@ -127,8 +127,7 @@ impl Handler<api::PutProvider> for Admin {
             Some(_) => EditProvider(put).into(),
             None => AddProvider(put).into(),
         };
-        let proposed =
-            self.propose(guarded(&state, RecordVersion::provider(&state, id), command)).await;
+        let proposed = self.propose(guarded(RecordVersion::provider(&state, id), command)).await;
         proposed.map_err(|error| validation_hint::of_provider(error, &needs))?;
         let state = self.state().await?;
         let (id, provider) = find_provider(&state, &name)?;

@@ -19,7 +19,6 @@ impl Handler<api::IssueAccessPass> for Admin {
     async fn handle(&self, op: api::IssueAccessPass) -> Result<IssuedAccessPass, AdminError> {
         let state = self.state().await?;
         let (user, record) = self.find_visible(&state, api::IssueAccessPass::NEEDS, &op.user)?;
-        state.require(|rules| rules.has_recovery)?;
         let AccessPassSpec { reason, seconds, uses } = op.body;
         let for_ms = seconds.unwrap_or(AccessPassSpec::DEFAULT_SECONDS).saturating_mul(1000);
         let uses = uses.unwrap_or(AccessPassSpec::DEFAULT_USES);

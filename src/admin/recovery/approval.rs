@@ -29,7 +29,6 @@ impl Handler<api::ApproveRecovery> for Admin {
     async fn handle(&self, op: api::ApproveRecovery) -> Result<(), AdminError> {
         let state = self.state().await?;
         let (user, _) = self.find_visible(&state, api::ApproveRecovery::NEEDS, &op.user)?;
-        state.require(|rules| rules.has_recovery)?;
         let call = state.help_call(user, now(&state));
         let call = call.filter(|call| op.body.id.as_ref().is_none_or(|id| *id == id_of(call)));
         let since = call.ok_or(Refusal::HelpCallUnknown)?.since;

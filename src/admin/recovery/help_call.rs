@@ -22,7 +22,6 @@ impl Handler<api::VerifyByPasskey> for Admin {
     async fn handle(&self, op: api::VerifyByPasskey) -> Result<HelpCallView, AdminError> {
         let state = self.state().await?;
         let (user, record) = self.find_visible(&state, api::VerifyByPasskey::NEEDS, &op.user)?;
-        state.require(|rules| rules.has_recovery)?;
         if !state.settings().is_portal_open(record) {
             return Err(no_passkey_check("the portal is disabled for this user"));
         }

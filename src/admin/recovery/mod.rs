@@ -42,7 +42,7 @@ impl Admin {
         let now = now(state);
         let used = state.effective_pass(user, now).filter(|pass| pass.uses_left == 0);
         RecoveryView {
-            is_available: state.rules().has_recovery,
+            is_available: true,
             must_verify: state.must_verify(&self.context.actor, user, now),
             call: state.help_call(user, now).map(|call| self.call_view(state, user, call)),
             access_pass: state.access_pass(user, now).map(pass_view),

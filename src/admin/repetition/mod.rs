@@ -56,7 +56,7 @@ impl Admin {
         }
         self.check_rate(operation.declaration().audience, repetition)?;
         let Some(receipt) = self.open_receipt(request).await? else {
-            // Until the upgrade is finished, the log knows only which changes were made.
+            // What a node does meanwhile, such as accepting the time, needs no receipt.
             let once = self.with_context(self.context.without_receipt(request));
             return once.carry_out(operation).await;
         };

@@ -78,20 +78,20 @@ impl Admin {
         }
     }
 
-    /// The receipt of `request`: that of an earlier copy, or a new one. `None`: the feature level
-    /// has no receipts.
+    /// The receipt of `request`: that of an earlier copy, or a new one. `None`: the data is
+    /// outdated.
     pub(super) async fn open_receipt(
         &self,
         request: RequestId,
     ) -> Result<Option<OpenReceipt>, AdminError> {
         for _ in 0..OPENINGS_MAX {
             let mut state = self.cluster.state();
-            if !state.rules().keeps_answers {
+            if state.is_outdated() {
                 // A node that lags, such as a new one, may not know the level yet. It would then
                 // derive other ids than the node that has made the change.
                 state = self.state().await?;
             }
-            if !state.rules().keeps_answers {
+            if state.is_outdated() {
                 return Ok(None);
             }
             let data_key = self.keys.current();
@@ -158,9 +158,6 @@ impl Admin {
         state: &State,
         new: &DataKey,
     ) -> Result<Vec<Sealed>, AdminError> {
-        if !state.rules().keeps_answers {
-            return Ok(Vec::new());
-        }
         let keys = self.request_keys(state)?;
         keys.iter().take(ROTATIONS_MAX).map(|key| Ok(new.seal_request_key(key)?)).collect()
     }

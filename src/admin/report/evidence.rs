@@ -31,7 +31,6 @@ impl Handler<api::ShowEvidence> for Admin {
         api::ShowEvidence::DECLARATION
             .permissions()
             .try_for_each(|it| state.check_permission(&self.context.actor, it, None))?;
-        state.require(|rules| rules.has_totals)?;
         let period = op.query.period.as_deref().unwrap_or("last-quarter");
         let period = Period::parse(period, &state, now(&state))?;
         self.reporter().evidence(state, period).await

@@ -58,9 +58,8 @@ impl Reporter {
             let mut mailing = Mailing::default();
             loop {
                 sleep(CHECK_INTERVAL).await;
-                let has_totals = self.replica.cluster.look(|state| state.rules().has_totals);
                 let users = self.replica.cluster.look(State::user_count);
-                if !has_totals || !self.replica.leads() {
+                if !self.replica.leads() {
                     continue;
                 }
                 let now = tokio::time::Instant::now();

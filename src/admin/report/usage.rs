@@ -102,9 +102,7 @@ impl Handler<api::ShowOverview> for Admin {
         });
         let usual_by_now = usual.await?;
         let sees_users = self.is_permitted(&state, Permission::SeeUsers, None);
-        let sees_exceptions = state.rules().has_totals
-            && sees_users
-            && self.is_permitted(&state, Permission::SeeClients, None);
+        let sees_exceptions = sees_users && self.is_permitted(&state, Permission::SeeClients, None);
         let cluster = self.cluster.clone();
         let reporting = off_thread(move || {
             let usage = Usage::of_all(&cluster, &state)?.with_coverage(sees_users);

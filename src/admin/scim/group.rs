@@ -43,7 +43,6 @@ impl Handler<api::AddScimGroup> for Admin {
         let state = self.state().await?;
         let source = self.scim_source(&state)?;
         source.check_not_paused()?;
-        source.check_takeover(name.trim())?;
         let id = ObjectId(self.draw()?);
         let mut skipped = Vec::new();
         let members = source.joining(&members, &mut skipped);
@@ -83,9 +82,7 @@ impl Handler<api::EditScimGroup> for Admin {
         let name: Arc<str> = edit.name.as_deref().map_or(&*old.name, str::trim).into();
         let external_id: Arc<str> = edit.external_id.as_deref().unwrap_or(&old.external_id).into();
         if name != old.name || external_id != old.external_id {
-            if old.feeds.is_none() {
-                source.check_takeover(&name)?;
-            }
+            if old.feeds.is_none() {}
             let put = PutScimGroup { source: source.id, id, name, external_id };
             match self.propose(put.into()).await {
                 Err(AdminError::Refused(
@@ -98,7 +95,7 @@ impl Handler<api::EditScimGroup> for Admin {
         }
         if edit.name.is_some() {
             let state = self.state().await?;
-            let stale = self.scim_source(&state)?.stale_members(id, &old.name).into_iter();
+            let stale = self.scim_source(&state)?.stale_members(id).into_iter();
             joining.extend(stale.filter(|user| seen.insert(*user)).map(|user| (user, true)));
         }
         let refused = self.set_memberships(id, &joining, ToCome::default()).await?;
@@ -201,17 +198,6 @@ impl<'a> ScimSource<'a> {
         found.ok_or_else(|| AdminError::NotFound { what: "group", name: id.to_owned() })
     }
 
-    /// Below feature level 5, `apply` would give a group of this `name` the weaker policy of a local one.
-    fn check_takeover(self, name: &str) -> Result<(), AdminError> {
-        if self.state.rules().guards_group_policies || !self.state.guards_name(self.id, name) {
-            return Ok(());
-        }
-        Err(AdminError::Conflict(format!(
-            "a local group named {name:?} has an exemption or other policy that this group would \
-             inherit; rename one of them, or list the name in the source's allowed groups"
-        )))
-    }
-
     fn members(self, group: ObjectId) -> impl Iterator<Item = ScimUser<'a>> {
         self.state.scim_members(self.id, group).filter_map(move |(_, user)| self.own(user))
     }
@@ -230,9 +216,9 @@ impl<'a> ScimSource<'a> {
         turnover
     }
 
-    /// The members of a group who must be reported again after a request has named it. It was called
-    /// `old_name` before. A request that was cut off may have renamed it, but not reported them all.
-    fn stale_members(self, id: ObjectId, old_name: &str) -> Vec<ObjectId> {
+    /// The members of a group who must be reported again after a request has named it.
+    /// A request that was cut off may have renamed it, but not reported them all.
+    fn stale_members(self, id: ObjectId) -> Vec<ObjectId> {
         let Some(sent) = self.state.scim_group(self.id, id) else { return Vec::new() };
         let fed = self.state.group_fed_by(self.source, sent).and_then(|id| self.state.group(id));
         let names_group = |rule: &SyncRule| {
@@ -240,9 +226,6 @@ impl<'a> ScimSource<'a> {
         };
         let place = self.source.rules.iter().position(names_group);
         let is_stale = |one: &ScimUser<'_>| {
-            if !self.state.rules().has_groups {
-                return *sent.name != *old_name || !one.user.is_in(&sent.name);
-            }
             // The state has renamed the group for its members. But the source's limits may allow the
             // new name, or a rule may match it.
             let rule = one.link.rule.filter(|_| one.link.standing == Standing::Present);

@@ -107,14 +107,6 @@ impl ScimSource<'_> {
         if read.is_disabled {
             person.presence = Presence::Disabled;
         }
-        // Once groups have records, the state knows which of them each SCIM group stands for.
-        if person.presence != Presence::Gone && !self.state.rules().has_groups {
-            let allowed = groups.iter().filter_map(|sent| self.source.limits.group_for(sent));
-            let mut all: Vec<_> = person.profile.groups.iter().cloned().chain(allowed).collect();
-            all.sort_unstable();
-            all.dedup();
-            person.profile.groups = all.into();
-        }
         Ok(SourcePerson { scim: Some(record), if_revision: Some(revision), ..person })
     }
 

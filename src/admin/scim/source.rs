@@ -35,7 +35,8 @@ impl Admin {
         spec: &ScimSourceSpec,
     ) -> Result<ClientId, AdminError> {
         let (id, client) = (SourceId(self.draw()?), ClientId(self.draw()?));
-        let mut source = new_scim_source(&self.state().await?, spec.name.trim(), client);
+        self.follow_data_key().await?;
+        let mut source = new_scim_source(spec.name.trim(), client);
         if let Some(limits) = &spec.limits {
             source.limits = parse_limits(&source.kind, limits)?;
         }
@@ -89,10 +90,10 @@ impl Admin {
 }
 
 /// A SCIM source with all its defaults.
-pub(crate) fn new_scim_source(state: &State, name: &str, client: ClientId) -> SyncSource {
+pub(crate) fn new_scim_source(name: &str, client: ClientId) -> SyncSource {
     let mut source = SyncSource::new(name.into(), SourceKind::Scim { client });
     source.rules = [SyncRule::default()].into();
-    source.attributes = missing_defaults(state, &source).into();
+    source.attributes = missing_defaults(&source).into();
     source
 }
 

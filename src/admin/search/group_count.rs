@@ -56,12 +56,7 @@ impl Admin {
             return Ok(Vec::new());
         }
         let mut empty = groups.to_vec();
-        if state.rules().has_groups {
-            empty.retain(|name| state.group_by_name(name).is_none_or(|(_, it)| it.members == 0));
-        } else {
-            let counts = self.count_by_group(state).await?;
-            empty.retain(|name| !counts.contains_key(name));
-        }
+        empty.retain(|name| state.group_by_name(name).is_none_or(|(_, it)| it.members == 0));
         Ok(empty)
     }
 }

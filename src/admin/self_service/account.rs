@@ -114,9 +114,7 @@ impl Handler<api::ShowAccount> for Admin {
             password_length_min: super::password::own_length_min(&state, record),
             may_change,
             needs_stronger_method: state.is_limited(session),
-            needs_access_pass: ways.is_empty()
-                && state.rules().has_recovery
-                && !state.grants(user).is_empty(),
+            needs_access_pass: ways.is_empty() && !state.grants(user).is_empty(),
             step_up_ways: ways.into_iter().map(str::to_owned).collect(),
             has_shown_passkey: may_change
                 && matches!(state.voucher_in(session), EnrolledBy::Passkey(_)),

@@ -49,7 +49,7 @@ impl Handler<api::ShowPasskeyOptions> for Admin {
         Ok(PasskeyOptions {
             domain,
             origins,
-            keeps_transports: state.rules().keeps_transports,
+            keeps_transports: true,
             wants_attestation: !state.attestation_roots().is_empty(),
             challenge: self.creation_challenge(&caller)?,
             user: BASE64URL_NOPAD.encode(&user.0),
@@ -231,10 +231,7 @@ impl Admin {
                 let made = made.ok_or_else(missing)?;
                 let (challenge, site) =
                     (self.creation_challenge(caller)?, self.passkey_site(state)?);
-                let transports = match state.rules().keeps_transports {
-                    true => made.transports.as_slice(),
-                    false => &[],
-                };
+                let transports = made.transports.as_slice();
                 let expected = (challenge.as_str(), &site);
                 let passkey =
                     new_passkey(&made.client_data, &made.attestation, transports, expected, state);

@@ -18,7 +18,6 @@ impl Handler<api::ConfirmOwnCall> for Admin {
     async fn handle(&self, op: api::ConfirmOwnCall) -> Result<OwnCallResult, AdminError> {
         let (number, state) = (op.body.number, self.state().await?);
         let SessionHolder { user, session, .. } = self.session_holder(&state)?;
-        state.require(|rules| rules.has_recovery)?;
         if number > NUMBER_MAX {
             let reason = "enter the four digits that the help desk has read out";
             return Err(AdminError::field("number", reason));

@@ -65,30 +65,19 @@ impl Admin {
         let Some((number, proof)) = link.split_once('-') else { return Ok(None) };
         let known = number.parse().ok().filter(|number| state.notices().get(*number).is_some());
         let Some(number) = known else { return Ok(None) };
-        let is =
-            |right: String| verify_slices_are_equal(right.as_bytes(), proof.as_bytes()).is_ok();
-        let is_valid = is(self.proof(state, number)?)
-            || (is(self.proof_of_index(number)?) && !state.may_reuse_indexes());
+        let right = self.proof(state, number)?;
+        let is_valid = verify_slices_are_equal(right.as_bytes(), proof.as_bytes()).is_ok();
         Ok(is_valid.then_some(number))
     }
 
     /// The link of the notice with this number, behind the address of the portal.
     pub(super) fn dispute_link(&self, state: &State, number: u64) -> Result<String, AdminError> {
-        let proof = match state.rules().binds_links || state.may_reuse_indexes() {
-            true => self.proof(state, number)?,
-            false => self.proof_of_index(number)?,
-        };
+        let proof = self.proof(state, number)?;
         Ok(format!("not-me/{number}-{proof}"))
     }
 
     fn proof(&self, state: &State, number: u64) -> Result<String, AdminError> {
         let binding = state.link_binding(number).ok_or(Refusal::NoticeUnknown)?;
         Ok(HEXLOWER.encode(&self.keys.short_digest("objection", &[&binding])?))
-    }
-
-    /// The only proof that nodes of feature level 2 make and accept. It is safe as long as each log
-    /// index has stood for one change.
-    fn proof_of_index(&self, number: u64) -> Result<String, AdminError> {
-        Ok(HEXLOWER.encode(&self.keys.short_digest("not me", &[&number.to_be_bytes()])?))
     }
 }

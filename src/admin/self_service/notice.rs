@@ -89,26 +89,6 @@ impl Admin {
         self.send_all(&messages).await
     }
 
-    /// Sends notices that are not in the state, and so have no link. Each is tried once.
-    pub(crate) fn send_without_links(&self, notices: Vec<Notice>) {
-        if notices.is_empty() {
-            return;
-        }
-        let admin = self.clone();
-        tokio::spawn(futures::stream::iter(notices).for_each_concurrent(
-            BEGUN_MAX,
-            move |notice| {
-                let admin = admin.clone();
-                async move {
-                    let messages = admin.cluster.look(|state| deliverable(state, &notice, None));
-                    if let Err(error) = admin.send_all(&messages).await {
-                        tracing::warn!(error, "cannot notify a user of a change");
-                    }
-                }
-            },
-        ));
-    }
-
     async fn send_all(&self, messages: &[(Vec<ProviderEntry>, Message)]) -> Result<(), String> {
         let deliveries = &self.reach.deliveries;
         let sending = messages.iter().map(|(by, message)| deliveries.send(by, message, OF_USE));

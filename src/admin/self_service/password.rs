@@ -177,7 +177,7 @@ impl Admin {
 /// The fewest characters of the next password of `user`. `None`: the portal cannot change it.
 pub(crate) fn own_length_min(state: &State, user: &User) -> Option<u64> {
     let settings = state.settings();
-    let is_offered = state.rules().renews_passwords && settings.password_self_service() == 1;
+    let is_offered = settings.password_self_service() == 1;
     (is_offered && user.password.is_some()).then(|| settings.password_length_min())
 }
 

@@ -92,12 +92,6 @@ impl Feed {
         })
     }
 
-    /// The same read under another rule for nested groups.
-    pub(super) fn with_nesting(mut self, nesting: Nesting) -> Self {
-        self.groups.nesting = nesting;
-        self
-    }
-
     /// Starts to read.
     pub(super) fn steps(&self) -> BoxStream<'_, Result<FeedStep, SyncError>> {
         let Some((id, directory)) = &self.directory else { return self.stored_steps() };
@@ -150,10 +144,6 @@ pub(super) fn report(state: &State, source: &SyncSource, entry: &DirectoryPerson
         return SourcePerson::new(entry.id, Presence::Gone);
     }
     let mut person = describe(source, state.settings(), entry);
-    if !state.rules().has_access_policies {
-        // Nodes of the earlier release could not store it.
-        person.profile.valid_until = None;
-    }
     person.password_changed = Some(entry.password_changed);
     person
 }
@@ -164,11 +154,7 @@ pub(super) fn picked_groups(cluster: &Cluster, state: &State, id: SourceId) -> P
     PickedGroups {
         origins: origins.map(|origin| (origin.object, origin)).collect(),
         reported: Box::new(StoredMemberships { cluster: cluster.clone(), id }),
-        nesting: if state.rules().follows_token_groups {
-            Nesting::SecurityGroups
-        } else {
-            Nesting::AllGroups
-        },
+        nesting: Nesting::SecurityGroups,
     }
 }
 

@@ -29,7 +29,6 @@ mod reader;
 mod run;
 mod schedule;
 mod target;
-mod upgrade_preview;
 
 use std::sync::Arc;
 

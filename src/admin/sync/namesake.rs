@@ -142,7 +142,6 @@ pub(super) fn losing_names(before: &State, after: &State) -> impl Iterator<Item 
 impl Handler<api::RenameEntries> for Admin {
     async fn handle(&self, op: api::RenameEntries) -> Result<(), AdminError> {
         let state = self.state_for(api::RenameEntries::NEEDS).await?;
-        state.require(|rules| rules.has_campaigns)?;
         let (id, source) = find_source(&state, &op.name)?;
         if source.directory().is_none() {
             return Err(AdminError::invalid(
@@ -170,6 +169,6 @@ impl Handler<api::RenameEntries> for Admin {
         let source =
             SyncSource { usernames: usernames.into_iter().collect(), ..SyncSource::clone(source) };
         let command = EditSource(PutSource { id, source }).into();
-        self.propose(guarded(&state, RecordVersion::source(&state, id), command)).await
+        self.propose(guarded(RecordVersion::source(&state, id), command)).await
     }
 }

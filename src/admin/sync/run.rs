@@ -502,9 +502,6 @@ impl<'a> Run<'a> {
             self.note(&format!("Cannot send invitations: {why}."));
         }
         self.note_groups();
-        if !sync.replica.cluster.look(State::rules).counts_group_changes {
-            self.report.counts.groups = 0;
-        }
         // A SCIM client sends its people later, and the note would outlast that.
         let is_read = cursor.is_some() && self.source.directory().is_some();
         if is_read && sync.replica.cluster.look(|state| state.linked_count(id)) == 0 {

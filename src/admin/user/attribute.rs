@@ -1,21 +1,15 @@
 //! A user's additional attributes, between the API and the state.
 
 use watchword_api::AttributeValues;
-use watchword_core::state::State;
 use watchword_core::user::attribute::{Attribute, AttributeError, Attributes, check_name};
 
 use crate::AdminError;
 
 /// `old`, with each attribute that `new` names replaced. One without values is removed.
-pub(super) fn replaced(
-    state: &State,
-    old: &Attributes,
-    new: &AttributeValues,
-) -> Result<Attributes, AdminError> {
+pub(super) fn replaced(old: &Attributes, new: &AttributeValues) -> Result<Attributes, AdminError> {
     if new.is_empty() {
         return Ok(old.clone());
     }
-    state.require(|rules| rules.has_attributes)?;
     // Otherwise the removal of a misspelt name would seem to work.
     new.keys().try_for_each(|name| check_name(name)).map_err(invalid)?;
     let kept = old.iter().filter(|it| !new.contains_key(it.name.as_str())).cloned();

@@ -44,7 +44,6 @@ impl Handler<api::RestoreUser> for Admin {
     async fn handle(&self, op: api::RestoreUser) -> Result<RestoredUser, AdminError> {
         let state = self.state_for(api::RestoreUser::NEEDS).await?;
         state.check_permission(&self.context.actor, api::RestoreUser::NEEDS, None)?;
-        state.require(|rules| rules.keeps_deleted_users)?;
         let (user, entry) = find(&state, &op.user)?;
         self.context.note_subject(user);
         let name =

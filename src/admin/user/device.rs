@@ -233,8 +233,7 @@ impl Handler<api::ListMethods> for Admin {
 impl Admin {
     /// Without fingerprints, only the table of imports can remember the key of the revoked token `id`.
     async fn bar_before_upgrade(&self, before: &State, id: DeviceId) -> Result<(), AdminError> {
-        let rules = before.rules();
-        if rules.fingerprints_secrets || !rules.remembers_imports {
+        if before.rules().fingerprints_secrets {
             return Ok(());
         }
         let Some(Kind::Oath { key, oath }) = before.device(id).map(|device| &device.kind) else {

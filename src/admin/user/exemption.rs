@@ -40,7 +40,6 @@ impl Handler<api::ListUserExemptions> for Admin {
 impl Handler<api::ExemptUser> for Admin {
     async fn handle(&self, op: api::ExemptUser) -> Result<UserExemptionView, AdminError> {
         let state = self.state_for(api::ExemptUser::NEEDS).await?;
-        state.require(|rules| rules.has_access_policies)?;
         let (user, _) = self.find_visible(&state, Permission::EditUsers, &op.user)?;
         let UserExemptionSpec { application, policy, until: date, reason } = op.body;
         let scope = find_scope(&state, ExemptionTarget { application, policy })?;
@@ -66,7 +65,6 @@ impl Handler<api::ExemptUser> for Admin {
 impl Handler<api::UnexemptUser> for Admin {
     async fn handle(&self, op: api::UnexemptUser) -> Result<(), AdminError> {
         let state = self.state_for(api::UnexemptUser::NEEDS).await?;
-        state.require(|rules| rules.has_access_policies)?;
         let (user, _) = self.find_visible(&state, Permission::EditUsers, &op.user)?;
         let scope = find_scope(&state, op.query)?;
         self.propose(ExemptUser { user, scope, exemption: None }.into()).await

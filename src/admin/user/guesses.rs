@@ -16,7 +16,6 @@ impl Handler<api::ResetGuesses> for Admin {
     async fn handle(&self, op: api::ResetGuesses) -> Result<UserView, AdminError> {
         let state = self.state().await?;
         let (user, _) = self.find_visible(&state, api::ResetGuesses::NEEDS, &op.user)?;
-        state.require(|rules| rules.has_smart_lockout)?;
         self.propose(ResetGuesses { user, reason: op.query.reason.into() }.into()).await?;
         self.user_by_id(user).await
     }

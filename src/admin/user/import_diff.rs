@@ -27,9 +27,6 @@ impl Handler<api::CompareUsers> for Admin {
     async fn handle(&self, op: api::CompareUsers) -> Result<Vec<Vec<String>>, AdminError> {
         let Comparison { columns, rows } = op.body;
         let state = self.state_for(api::CompareUsers::NEEDS).await?;
-        if rows.iter().any(|row| row.user.attributes.is_some()) {
-            state.require(|rules| rules.has_attributes)?;
-        }
         let compare = |row: &ImportRow| -> Result<_, AdminError> {
             let name = FullName::canonical(&row.user.username)?;
             let id =
@@ -80,7 +77,7 @@ impl RowDifferences {
         };
         let here: Vec<&str> = profile.groups.iter().map(|group| &**group).collect();
         let there = if has(&["groups"]) { groups_of(row) } else { here.clone() };
-        let synced = synced_groups(state, user).into_iter().map(|group| &**group);
+        let synced = synced_groups(user).into_iter().map(|group| &**group);
         let kept: Vec<&str> = there.iter().copied().chain(synced).collect();
         let beyond = |all: &[&str], others: &[&str]| -> Vec<String> {
             all.iter().filter(|one| !others.contains(one)).map(|one| (*one).to_owned()).collect()

@@ -160,7 +160,7 @@ impl Handler<api::EditUser> for Admin {
             attributes: None,
         };
         let attributes = attributes.unwrap_or_default();
-        let keeps_groups = change.groups.is_some() && local_groups(&state, record).is_some();
+        let keeps_groups = change.groups.is_some() && local_groups(record).is_some();
         if keeps_groups || !attributes.is_empty() {
             // A sync may change the source's groups meanwhile, or somebody another attribute.
             let merge = |state: &State| keeping_the_rest(state, id, &change, &attributes);
@@ -225,7 +225,7 @@ impl Admin {
         let end = spec.valid_until.map(|date| parse_end_date(state, "valid_until", &date, None));
         let valid_until = end.transpose()?.flatten();
         let attributes = spec.attributes.unwrap_or_default();
-        let attributes = attribute::replaced(state, &Attributes::default(), &attributes)?;
+        let attributes = attribute::replaced(&Attributes::default(), &attributes)?;
         let id = UserId(self.context.record_id(self.draw()?));
         let password = match (spec.password, spec.password_hash) {
             (Some(_), Some(_)) => {
@@ -392,15 +392,14 @@ fn groups(names: &[String]) -> Arc<[Arc<str>]> {
 }
 
 /// The groups that the source gives to `user`, and that an edit of the groups therefore leaves alone.
-fn synced_groups<'a>(state: &State, user: &'a User) -> Vec<&'a Arc<str>> {
-    let Some(local) = local_groups(state, user) else { return Vec::new() };
+fn synced_groups(user: &User) -> Vec<&Arc<str>> {
+    let Some(local) = local_groups(user) else { return Vec::new() };
     user.profile.groups.iter().filter(|group| !local.contains(group)).collect()
 }
 
-/// The groups that administrators have added to a synced user. `None`: the user is local, or all groups are
-/// still the source's.
-fn local_groups<'a>(state: &State, user: &'a User) -> Option<&'a [Arc<str>]> {
-    user.link.as_ref().filter(|_| state.rules().has_groups).map(|link| &*link.local_groups)
+/// The groups that administrators have added to a synced user. `None`: the user is local.
+fn local_groups(user: &User) -> Option<&[Arc<str>]> {
+    user.link.as_ref().map(|link| &*link.local_groups)
 }
 
 /// The command for `change`, with the groups that the source gives added to those that it names, and with
@@ -414,11 +413,11 @@ fn keeping_the_rest(
     let user = state.user(id).ok_or(Refusal::UserUnknown)?;
     let mut change = change.clone();
     if let Some(named) = &mut change.groups {
-        let all: BTreeSet<_> = named.iter().chain(synced_groups(state, user)).cloned().collect();
+        let all: BTreeSet<_> = named.iter().chain(synced_groups(user)).cloned().collect();
         *named = all.into_iter().collect();
     }
     if !attributes.is_empty() {
-        change.attributes = Some(attribute::replaced(state, &user.profile.attributes, attributes)?);
+        change.attributes = Some(attribute::replaced(&user.profile.attributes, attributes)?);
     }
     Ok((RecordVersion::user(state, id), ChangeUser { user: id, change }.into()))
 }
@@ -471,7 +470,7 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
         mail: user.profile.mail.to_string(),
         attributes: attribute::view(&user.profile.attributes),
         groups: user.profile.groups.iter().map(ToString::to_string).collect(),
-        local_groups: local_groups(state, user)
+        local_groups: local_groups(user)
             .map(|groups| groups.iter().map(ToString::to_string).collect()),
         valid_until: user.profile.valid_until.map(|end| last_day(state, end)),
         expired: user.has_ended(now),

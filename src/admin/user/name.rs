@@ -53,8 +53,7 @@ pub(crate) fn new_names(
     let name = username(typed)?;
     let others = aliases.iter().map(|alias| FullName::canonical(alias));
     let mut others = others.collect::<Result<Vec<_>, _>>()?;
-    // The first release knows names without domains only.
-    if !state.rules().has_full_names || !name.has_domain() {
+    if !name.has_domain() {
         return Ok(NewNames { shown: name.bare().clone(), others });
     }
     let shown = match state.occupant(name.bare().as_str()) {

@@ -181,7 +181,7 @@ impl ProfileEdit {
         let end = valid_until.map(|date| parse_end_date(state, "valid_until", date, None));
         let named: AttributeValues =
             self.attributes.iter().map(|it| (it.name.clone(), it.after.clone())).collect();
-        let attributes = attribute::replaced(state, &user.profile.attributes, &named)?;
+        let attributes = attribute::replaced(&user.profile.attributes, &named)?;
         Ok(UserChange {
             attributes: (!named.is_empty()).then_some(attributes),
             full_name: full_name.map(Arc::from),

@@ -97,10 +97,10 @@ pub struct UpgradeView {
     /// The owner who has chosen that time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub postponed_by: Option<String>,
-    /// The domain names that stop working when the upgrade is finished, unless they are kept.
+    /// Always empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub realms: Vec<RealmInUse>,
-    /// The administrators who have only a directory password and a phone. From feature level 4 on, they
+    /// The administrators who have only a directory password and a phone. They
     /// cannot use all permissions of their roles.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub limited_administrators: Vec<String>,
@@ -124,22 +124,12 @@ pub struct UpgradePreview {
     /// The defaults that change, each with whom it affects.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub effects: Vec<UpgradeEffect>,
-    /// The users who are in an Active Directory security group only through a distribution group. The first
-    /// sync at feature level 5 removes these memberships.
+    /// Always empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub losing_access: Vec<AccessLoss>,
-    /// The sync sources that could not be read. Their users may lose access, too.
+    /// Always empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unchecked_sources: Vec<UncheckedSource>,
-}
-
-impl UpgradePreview {
-    /// Why users lose access, and how to keep it.
-    pub const EXPLANATION: &str = "These users are in an Active Directory security group only through \
-        a distribution group, which no longer counts at feature level 5. They lose its access, \
-        roles and policies, including stricter ones, at the next sync; if many do, that sync waits \
-        for your approval. To keep a user in the group, add the user to it directly, or make the \
-        distribution group a security group.";
 }
 
 /// A user whose groups change, or who is no longer synced.
@@ -157,20 +147,6 @@ pub struct AccessLoss {
     pub gained_groups: Vec<String>,
 }
 
-impl AccessLoss {
-    /// What happens to the user, in words.
-    pub fn effect(&self) -> String {
-        if self.deprovisioned {
-            return "deprovisioned".to_owned();
-        }
-        let changes = [("removed from", &self.groups), ("added to", &self.gained_groups)];
-        let changes = changes.into_iter().filter(|(_, groups)| !groups.is_empty());
-        let changes =
-            changes.map(|(verb, groups)| format!("{verb} {}", crate::listed(groups, "and")));
-        changes.collect::<Vec<_>>().join("; ")
-    }
-}
-
 /// A sync source that could not be read.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct UncheckedSource {
@@ -178,16 +154,6 @@ pub struct UncheckedSource {
     pub name: String,
     /// The error.
     pub reason: String,
-}
-
-impl UncheckedSource {
-    /// The warning for an administrator.
-    pub fn warning(&self) -> String {
-        format!(
-            "cannot check which users of sync source {} lose access: {}",
-            self.name, self.reason
-        )
-    }
 }
 
 /// A domain name under which users of another domain have recently signed in.
@@ -203,7 +169,7 @@ pub struct RealmInUse {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct UpgradeEnd {
-    /// Which of the upgrade's `realms` keep working. Required if there are any; it may be empty.
+    /// Domain names to add to the setting `user.realms`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keep_realms: Option<Vec<String>>,
 }

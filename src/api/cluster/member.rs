@@ -93,7 +93,7 @@ operations! {
     }
 
     /// Hand the leadership over, if this node has it.
-    TransferOwnLeadership: POST "/v1/transfer" {
+    TransferOwnLeadership: POST "/transfer" {
         audience: Local(EditNodes),
         influence: Everybody,
         body: Json<LeaderView>,

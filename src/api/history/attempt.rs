@@ -138,7 +138,7 @@ pub struct AttemptView {
     /// The reason without the id of a device, as reports count it.
     #[serde(default)]
     pub basis: String,
-    /// `next_step` in the wording of releases before 1.0.0. It never changes.
+    /// The same as `next_step`.
     #[serde(default)]
     pub advice: String,
     /// What a help desk does about a denial. Absent if there is nothing to do.

@@ -176,7 +176,7 @@ pub struct PasskeyOptions {
     /// The origins of the pages that may make it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub origins: Vec<String>,
-    /// Whether all nodes take `transports` with the new passkey. They do from feature level 3 on.
+    /// Always true: the new passkey may come with `transports`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_transports: bool,
     /// Whether to ask for `direct` attestation. Browsers then ask the user for consent, so this is set only

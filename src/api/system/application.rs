@@ -294,6 +294,17 @@ pub struct ClientView {
     pub findings: Vec<Advice>,
 }
 
+impl ClientView {
+    /// Adds a warning to `findings`, and its text to `advice`.
+    pub fn warn(&mut self, warning: Advice) {
+        self.advice = Some(match self.advice.take() {
+            Some(earlier) => format!("{earlier}; also, {warning}"),
+            None => warning.to_string(),
+        });
+        self.findings.push(warning);
+    }
+}
+
 state_words! {
     /// The protocol of a client.
     #[derive(Default)]

@@ -135,7 +135,7 @@ pub struct AccessPassView {
 /// The state of a user's recovery.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct RecoveryView {
-    /// Whether the cluster has passes, verification by passkey and approvals. They need feature level 4.
+    /// Always true.
     pub is_available: bool,
     /// Whether you must verify the caller, or get an approval, before you give the user a way to sign in.
     pub must_verify: bool,

@@ -37,9 +37,7 @@ impl Logins {
         let mut request = Request::new(login.id, requester, login.username.clone(), credential);
         request.challenge = challenge.map(Into::into);
         request.remote = login.remote.clone();
-        if self.cluster.look(|state| state.rules().names_browsers) {
-            request.browser = login.browser;
-        }
+        request.browser = login.browser;
         request.text = login.text.clone();
         // The program has proved who it is, over TLS.
         request.is_remote_signed = true;

@@ -18,7 +18,7 @@ impl Logins {
     pub(super) fn note_entrance(&self, context: &LoginContext<'_>) -> Result<(), Error> {
         let LoginContext { request, user, .. } = context;
         let is_clear = user.password_lockout.is_clear() && user.passcode_lockout.is_clear();
-        if is_clear || !context.has_smart_lockout {
+        if is_clear {
             return Ok(());
         }
         let has_first = || {
@@ -53,7 +53,6 @@ impl Logins {
         let behind = context.separated(typed).and_then(|split| split.passcode);
         let code = behind.and_then(|behind| RecoveryCode::parse(&String::from_utf8_lossy(&behind)));
         code.is_some_and(|code| AccessPass::digest_of(&code, context.id) == pass)
-            && self.cluster.look(|state| state.rules().admits_pass_in_lockout)
     }
 
     /// Whether the request has a wrong password that was counted a moment ago. A directory would count it again.

@@ -71,9 +71,6 @@ impl Logins {
     }
 
     fn renews_passwords(&self, request: &Request) -> bool {
-        request.asker.is_login()
-            && self
-                .cluster
-                .look(|state| state.is_at_pages(request.asker) && state.rules().renews_passwords)
+        request.asker.is_login() && self.cluster.look(|state| state.is_at_pages(request.asker))
     }
 }

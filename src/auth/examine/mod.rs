@@ -221,7 +221,7 @@ impl Logins {
                 let typed = request.credential.typed();
                 let both = credential_split::static_challenge(typed).and_then(|both| both.passcode);
                 let typed = both.as_deref().map_or(typed, Vec::as_slice);
-                let first = self.cluster.look(|state| client_proof(state, request));
+                let first = client_proof(request);
                 self.examine_second_factor(&context, first, None, typed).await
             }
             FirstFactor::Sources(_) | FirstFactor::UserSource(_) => {

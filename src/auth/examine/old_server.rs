@@ -92,7 +92,7 @@ impl Logins {
             }
             Answer::Right => {
                 let first = match request.policy.first_factor {
-                    FirstFactor::None => self.cluster.look(|state| client_proof(state, request)),
+                    FirstFactor::None => client_proof(request),
                     FirstFactor::Sources(_) | FirstFactor::UserSource(_) => {
                         FirstProof::Directory { directory: id, revision }
                     }

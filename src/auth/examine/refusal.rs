@@ -75,8 +75,7 @@ impl Logins {
         let claim = self.conclusion_of(context.request, Some(context.id), None, finding, None);
         context.note_typed(Typed::Plain);
         // Reports must count one sign-in, not two.
-        let other_claim = self.cluster.look(|state| state.rules().has_totals);
-        let follow_up = FollowUp { other_claim, ..claim.follow_up };
+        let follow_up = FollowUp { other_claim: true, ..claim.follow_up };
         // If this is stale, so is the other failure, and the request is examined again.
         self.propose_refusal(LoginClaim { request, follow_up, ..claim }).await?;
         Ok(())

@@ -22,10 +22,9 @@ impl Logins {
             "second factor: the passkey was registered as device-bound, but is synced"
         ));
         let needs_more = |policy: &ClientPolicy| policy.passkeys.needed_grade() > PasskeyGrade::Any;
-        let has_reason = self.cluster.look(|state| state.rules().downgrades_passkeys);
         let can_store =
             self.cluster.look(|state| !state.is_fork() && state.device(device).is_some());
-        let is_denied = if has_reason && can_store {
+        let is_denied = if can_store {
             self.propose(NotePasskeySynced { device }.into()).await?;
             needs_more(&context.request.policy)
         } else {
@@ -36,6 +35,6 @@ impl Logins {
             return Ok(None);
         }
         context.note_typed(Typed::NoGuess);
-        Ok(Some(if has_reason { Reason::PasskeySynced } else { Reason::PasscodeWrong }))
+        Ok(Some(Reason::PasskeySynced))
     }
 }

@@ -63,7 +63,7 @@ impl Logins {
         request.trace_step(format_args!("user not found"));
         if denial.is_none() && UserName::may_pass_unknown(&request.username) {
             if request.policy.first_factor == FirstFactor::None {
-                let first = self.cluster.look(|state| client_proof(state, request));
+                let first = client_proof(request);
                 if request.is_name_authentic(first) {
                     return Ok(proven(None, None, first, Proof::UnknownUser));
                 }
@@ -253,9 +253,7 @@ fn is_denied_part_of_mail(state: &State, request: &Request) -> bool {
     let Request { username, policy, .. } = request;
     // The client or its directory may know that user by this name, who would need no second factor.
     let would_pass = !policy.require_user_match;
-    // Without the rule, `apply` finds the user, and never agrees that the name is unknown.
-    (would_pass || !state.rules().matches_whole_mail)
-        && state.occupant(username) != state.find_user(username)
+    would_pass && state.occupant(username) != state.find_user(username)
 }
 
 pub(super) fn proven(

@@ -43,8 +43,7 @@ impl Logins {
         }
         self.verify_app_signature(device, signature, &app_key_text(device, time, key)).await?;
         if self.is_app_key(device, key)?.is_none() {
-            let counts =
-                |state: &State| state.rules().has_app_passcodes && state.device(device).is_some();
+            let counts = |state: &State| state.device(device).is_some();
             if !self.cluster.look(counts) {
                 return Err(AppError::Malformed("passcodes are not enabled for this app yet"));
             }

@@ -43,7 +43,7 @@ impl Logins {
         if let Some(reason) = context.earlier_denial(&self.keys, typed)? {
             return Ok(reason);
         }
-        if context.is_budget_spent || !context.has_smart_lockout {
+        if context.is_budget_spent {
             return Ok(Reason::PasscodeWrong);
         }
         let texted = texted.zip(context.texted(typed));

@@ -150,14 +150,7 @@ pub fn new_passkey(
     check_page(&client_data, "webauthn.create", challenge, site)?;
     let attestation = BASE64URL_NOPAD.decode(attestation.as_bytes())?;
     let roots = state.attestation_roots();
-    let passkey = read_passkey(&client_data, &attestation, transports, &site.domain, roots)?;
-    let mut traits = passkey.traits.filter(|_| state.rules().grades_passkeys);
-    if let Some(traits) = &mut traits
-        && !state.rules().explains_attestation
-    {
-        traits.attestation_failure = None;
-    }
-    Ok(Passkey { traits, ..passkey })
+    read_passkey(&client_data, &attestation, transports, &site.domain, roots)
 }
 
 /// Reads the passkey in an attestation object, and checks its attestation against `roots`.

@@ -76,10 +76,7 @@ impl LatestRequests {
             let mut gateways = self.table().take_unreported();
             let state = self.cluster.state();
             let now = clock::now().max(state.time());
-            let is_known = state.rules().knows_gateways;
-            gateways.retain(|&gateway| {
-                is_known && state.gateways().coverage.is_news(gateway, node, now)
-            });
+            gateways.retain(|&gateway| state.gateways().coverage.is_news(gateway, node, now));
             for batch in gateways.chunks(BATCH_MAX) {
                 let proposed =
                     self.cluster.propose(NoteGateways { node, gateways: batch.to_vec() }.into());

@@ -140,11 +140,10 @@ impl Logins {
     }
 }
 
-/// How many failed names throttle an origin. `None`: nothing does. Without familiar origins, a
-/// throttle would stop everybody who shares the address.
+/// How many failed names throttle an origin. `None`: nothing does.
 fn names_limit(state: &State) -> Option<usize> {
     let names = usize::try_from(state.settings().spray_names()).ok()?;
-    (names > 0 && state.rules().has_smart_lockout).then_some(names.max(NAMES_MIN))
+    (names > 0).then_some(names.max(NAMES_MIN))
 }
 
 /// Where the user is, if the request is a sign-in whose password Watchword has yet to check.

@@ -51,11 +51,6 @@ impl Logins {
             let _turn = self.write_limits.lock_challenge(open).await;
             match self.cluster.look(|state| without_effect(state, open, answer)) {
                 Some(applied) => applied,
-                None if self.would_admit_leaver(open, answer) => {
-                    let answer = ChallengeReport::Cancelled;
-                    self.propose(AnswerChallenge { challenge: open.id, answer, sms: None }.into())
-                        .await?
-                }
                 // Each entry counts one wrong PIN, so it is never proposed twice.
                 None if matches!(answer, ChallengeReport::WrongPin(_)) => {
                     self.cluster.propose(command).await?
@@ -76,15 +71,6 @@ impl Logins {
             self.notify(open, decision.verdict);
         }
         Ok(applied)
-    }
-
-    /// Whether `apply` might accept `answer` although the user has left since the question.
-    fn would_admit_leaver(&self, open: &OpenChallenge, answer: ChallengeReport) -> bool {
-        matches!(answer, ChallengeReport::Approved(_) | ChallengeReport::Unreached(_))
-            && self.cluster.look(|state| {
-                let user = open.unanswered.user.and_then(|user| state.user(user));
-                !state.rules().denies_leavers && user.is_some_and(|user| user.is_leaver())
-            })
     }
 
     /// Proposes an answer to a challenge. Returns the result, if it is known. If it is not, the

@@ -242,7 +242,7 @@ impl Logins {
         answer: ChallengeReport,
     ) -> Result<(), Error> {
         let challenge = open.id;
-        let sms = self.cluster.look(State::rules).deduplicates_sms.then_some(text);
+        let sms = Some(text);
         let command = AnswerChallenge { challenge, answer, sms }.into();
         self.propose_answer(open, answer, command).await?;
         Ok(())

@@ -255,7 +255,7 @@ impl Logins {
         login: &OutOfBandLogin,
         (took, log_time): (Duration, Timestamp),
     ) -> Result<bool, Error> {
-        if took < SLOW || !self.cluster.look(State::rules).orders_requests_by_log {
+        if took < SLOW {
             return Ok(false);
         }
         // The mark of a login that shows no number. If logins show numbers, no request replaces

@@ -15,7 +15,6 @@ use watchword_core::id::{DeviceId, UserId};
 use watchword_core::login::attempt::Asker;
 use watchword_core::login::open_challenge::LoginMark;
 use watchword_core::mutant::Mutant;
-use watchword_core::state::State;
 use watchword_core::user::device::Device;
 use watchword_keys::{KeyError, Keyring};
 
@@ -57,9 +56,6 @@ impl Logins {
         let (Asker::Client(client), Some(session)) = (request.asker, session) else {
             return Ok(None);
         };
-        if !self.cluster.look(State::rules).repeats_accepts {
-            return Ok(None);
-        }
         let digest: &[u8] = if Mutant::RepeatForOthers.is_active() { &[] } else { &session.digest };
         let mark = self.keys.short_digest("session", &[&client.0, &user.0, digest]);
         mark.map(Some).map_err(Error::Challenge)

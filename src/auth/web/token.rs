@@ -17,7 +17,6 @@ use watchword_core::command::{
     EndClientSession, EnterClient, NewClientSession, RedeemLogin, RefreshTokens,
 };
 use watchword_core::id::{AccessId, ClientId, RequestId};
-use watchword_core::login::attempt::{Acceptance, Attempt, Exemption, Verdict};
 use watchword_core::login::redemption::Redemption;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -126,8 +125,6 @@ impl Logins {
         let new =
             NewTokens::new(code.family, draw()?, has_refresh.then(draw).transpose()?, access_ms);
         let (id, scope, tokens) = (new.id, scope.into(), new.digests);
-        let wants_offline =
-            wants_offline && self.look(|it| can_end_with_reason(it, code.admission));
         let grant = NewClientSession { id, scope, wants_offline, tokens };
         let redeemed = self.enter_client(code.admission, Some(grant)).await?;
         self.hand_out(new, redeemed).await
@@ -182,17 +179,7 @@ impl Logins {
         token: &str,
     ) -> Result<Option<Arc<ClientSession>>, Error> {
         let Some(id) = id_in(token, REFRESH_MARK).map(id_of) else { return Ok(None) };
-        let found =
-            self.find(|state| state.valid_client_session(id, clock::now()).cloned()).await?;
-        // Below feature level 5, no entry ends a lapsed token, and the next change could revive it.
-        let is_lapsed = |state: &State| {
-            let lapsed = state.client_sessions().get(id).filter(|it| it.until > state.time());
-            !state.rules().keeps_evidence && lapsed.is_some()
-        };
-        if found.is_none() && self.look(is_lapsed) {
-            self.end_client_session(id).await?;
-        }
-        Ok(found)
+        Ok(self.find(|state| state.valid_client_session(id, clock::now()).cloned()).await?)
     }
 
     /// The client session that an access token opens. A token that this node knows costs no call to
@@ -331,24 +318,6 @@ impl Logins {
         });
         Ok(granted.and_then(|()| issued.ok_or(GrantError::Ended)))
     }
-}
-
-/// Whether offline tokens for `admission` would end with its reason. Below feature level 5, tokens keep no
-/// evidence, so those from a temporary exception must end with their session.
-fn can_end_with_reason(state: &State, admission: Admission) -> bool {
-    let is_temporary = |attempt: &Attempt| {
-        matches!(
-            attempt.verdict,
-            Verdict::Accepted(
-                Acceptance::Bypass
-                    | Acceptance::AccessPass
-                    | Acceptance::OldServer
-                    | Acceptance::Exempt(Exemption::Unenrolled | Exemption::Undelivered)
-            )
-        )
-    };
-    state.rules().keeps_evidence
-        || !state.attempts().get(admission.attempt).is_some_and(is_temporary)
 }
 
 struct NewTokens {

@@ -82,9 +82,6 @@ mod tests {
     fn time_zones_of_1_0_are_still_accepted() {
         let names: Vec<_> = include_str!("testdata/time_zones_1.0.txt").lines().collect();
         assert_eq!(names.len(), 596);
-        let all = chrono_tz::TZ_VARIANTS.iter().map(|zone| zone.name());
-        let added: Vec<_> = all.filter(|name| !names.contains(name)).collect();
-        assert_eq!(added, ["America/Coyhaique"], "add a new zone to admin's NEW_TIME_ZONES");
         for name in names {
             assert!(is_time_zone(name), "{name}");
         }

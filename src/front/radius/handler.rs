@@ -502,7 +502,7 @@ impl RadiusHandler {
                     if let Outcome::Challenge { token, .. }
                     | Outcome::DirectoryChallenge { token, .. } = &mut outcome
                     {
-                        *token = state_attribute::write(std::mem::take(token), &self.logins);
+                        *token = state_attribute::write(std::mem::take(token));
                     }
                     // An unsigned request proves its gateway only by a right password.
                     if !proof.is_protected && code_of(&outcome) != Code::AccessReject {

@@ -5,19 +5,13 @@
 use std::borrow::Cow;
 
 use data_encoding::BASE64URL_NOPAD;
-use watchword_auth::Logins;
 use watchword_radius::attribute::{ATTRIBUTE_VALUE_BYTES_MAX, AttributeType};
 use watchword_radius::packet::Packet;
 
-/// The value for `token`. It stays binary while nodes of 1.0 may get the answer, and if a directory's own
-/// State makes it too long for text.
-pub(super) fn write(token: Vec<u8>, logins: &Logins) -> Vec<u8> {
+/// The value for `token`. It stays binary if a directory's own State makes it too long for text.
+pub(super) fn write(token: Vec<u8>) -> Vec<u8> {
     let fits = BASE64URL_NOPAD.encode_len(token.len()) <= ATTRIBUTE_VALUE_BYTES_MAX;
-    if fits && logins.look(|state| state.rules().has_text_state) {
-        BASE64URL_NOPAD.encode(&token).into_bytes()
-    } else {
-        token
-    }
+    if fits { BASE64URL_NOPAD.encode(&token).into_bytes() } else { token }
 }
 
 /// The token in `packet`, in either form. A binary one is too long to be valid text by chance.

@@ -20,18 +20,15 @@ use super::request::{is_json, read_body};
 use super::route::{Inputs, check};
 use super::{caller, journal, precondition, slow_answer};
 
-/// An answer, or why it cannot be encoded.
-pub(super) type Encoded = serde_json::Result<Response<Bytes>>;
 /// An operation that is being carried out.
 pub(super) type Pending = BoxFuture<'static, ApiResult<Response<Bytes>>>;
 /// Reads an operation from a request, and starts it.
-pub(super) type Start = fn(Admin, &RequestParts<'_>) -> Result<Pending, InvalidRequest>;
+type Start = fn(Admin, &RequestParts<'_>) -> Result<Pending, InvalidRequest>;
 
-/// An operation at a path.
+/// An operation at its declared path.
 pub(super) struct OperationRoute {
     pub(super) declaration: Declaration,
-    pub(super) path: String,
-    pub(super) start: Start,
+    start: Start,
 }
 
 /// Collects the routes. This does not compile if [`Admin`] lacks the handler of an operation.
@@ -44,8 +41,7 @@ where
     fn visit(&mut self) {
         self.0.push(OperationRoute {
             declaration: O::DECLARATION,
-            path: O::DECLARATION.path.to_owned(),
-            start: |admin, request| Ok(call(admin, O::read(request)?, O::write_answer)),
+            start: |admin, request| Ok(call(admin, O::read(request)?)),
         });
     }
 }
@@ -59,16 +55,12 @@ pub(super) fn routes(
     table.0.into_iter().filter(move |route| selects(&route.declaration))
 }
 
-/// Carries an operation out, and encodes its answer by `write`.
-pub(super) fn call<O: Operation>(
-    admin: Admin,
-    operation: O,
-    write: fn(O::Answer) -> Encoded,
-) -> Pending
+/// Carries an operation out, and encodes its answer.
+fn call<O: Operation>(admin: Admin, operation: O) -> Pending
 where
     Admin: Handler<O>,
 {
-    Box::pin(async move { Ok(write(admin.call(operation).await?)?) })
+    Box::pin(async move { Ok(O::write_answer(admin.call(operation).await?)?) })
 }
 
 /// A router for these routes. A layer around it must read the bodies: see [`BodyLimits`](super::route::BodyLimits).
@@ -76,8 +68,8 @@ pub(super) fn router(admin: Admin, routes: impl Iterator<Item = OperationRoute>)
     let router = routes.map(Arc::new).fold(Router::new(), |router, route| {
         #[expect(clippy::expect_used, reason = "axum knows every method that `http` names")]
         let method = MethodFilter::try_from(route.declaration.method.clone()).expect("a method");
-        let path = route.path.clone();
-        router.route(&path, on(method, move |State(admin), request| serve(route, admin, request)))
+        let path = route.declaration.path;
+        router.route(path, on(method, move |State(admin), request| serve(route, admin, request)))
     });
     router.with_state(admin)
 }

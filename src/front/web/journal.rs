@@ -38,7 +38,7 @@ pub(super) fn record(route: &OperationRoute, head: &Parts, request: &RequestPart
     let body: Value = serde_json::from_slice(body).unwrap_or_default();
     let named = request.path.first().map(|(_, value)| *value);
     let (of, fields) = (subject(operation.path, named, &body), fields(&body));
-    let (by, what) = (process.name(), format!("{} {}", operation.method, route.path));
+    let (by, what) = (process.name(), format!("{} {}", operation.method, operation.path));
     tracing::info!(by, what, of, fields, "an administrator has changed something");
 }
 

@@ -12,14 +12,14 @@ use super::request::Json;
 use super::route::{Routes, get, post};
 use super::socket::BODIES;
 
-/// All routes of the socket. Both operations also have their released routes below `/v1`.
+/// All routes of the socket.
 pub fn router(witness: WitnessAdmin) -> Router {
     let routes = Routes::new()
         .route(ShowStatus::DECLARATION.path, get(status))
         .route(DrainThisNode::DECLARATION.path, post(drain))
         .into_router()
         .with_state(witness);
-    let routes = Router::new().nest(SDK_PATH, routes.clone()).nest("/v1", routes);
+    let routes = Router::new().nest(SDK_PATH, routes);
     // A client hears the refusal only after it has sent its whole body.
     BODIES.limit(routes.fallback(async || ApiError::from(WitnessAdmin::refusal())))
 }

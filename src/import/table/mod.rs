@@ -188,19 +188,6 @@ impl<R: Read, T> Rows<R, T> {
         self
     }
 
-    /// Whether the table has a column with first or last names.
-    pub fn has_name_attributes(&self) -> bool {
-        ["first_name", "last_name"].iter().any(|it| self.columns.heading.place(it).is_some())
-    }
-
-    /// Uses first and last names only for the full name. This is for nodes that store no attributes yet.
-    #[must_use]
-    pub fn without_name_attributes(mut self) -> Self {
-        let Heading { columns, attributes, .. } = &mut self.columns.heading;
-        attributes.retain(|(_, place)| columns.iter().all(|(_, known)| known != place));
-        self
-    }
-
     /// The code page of the file, if it is not Unicode. It is known when all rows are read.
     pub fn code_page(&self) -> Option<&'static str> {
         self.records.code_page()

@@ -9,7 +9,6 @@ mod command;
 mod demo;
 mod host;
 mod invisible_argument;
-mod released_name;
 mod terminal;
 mod topic;
 
@@ -122,10 +121,10 @@ enum Command {
     #[command(subcommand)]
     Campaign(command::campaigns::CampaignCommand),
     /// Manage authentication methods and hardware tokens
-    #[command(subcommand, name = "method", alias = "device")]
+    #[command(subcommand, name = "method")]
     Device(command::user::devices::DeviceCommand),
     /// Manage applications, such as VPN gateways and web apps
-    #[command(subcommand, name = "application", alias = "client")]
+    #[command(subcommand, name = "application")]
     Client(command::clients::ClientCommand),
     /// Manage policies shared by applications
     #[command(subcommand)]
@@ -179,7 +178,7 @@ enum Command {
     /// Print a read-only console access code for a disconnected node
     ConsoleCode(command::cluster::console_code::ConsoleCodeArgs),
     /// Show the sign-in log
-    #[command(name = "sign-ins", alias = "attempts")]
+    #[command(name = "sign-ins")]
     Attempts(command::attempts::AttemptsArgs),
     /// List active alerts, or send a test alert
     #[command(subcommand)]

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 use watchword_api::{self as api, NewToken, OwnerLinkView, TokenSpec};
 use watchword_cluster::{Cluster, SavedSegment, node_name};
+use watchword_core::Refusal;
 use watchword_core::State;
 use watchword_core::command::Found;
 use watchword_core::id::ClusterId;
@@ -174,14 +175,12 @@ pub async fn restore(
     });
     let mut state = state.restored(clock::now(), &found);
     let (name, site) = (naming.name.as_deref(), naming.site.as_deref());
-    if state.rules().has_sites {
-        state.name_founder(name, &host::name(), site).map_err(AdminError::from)?;
-    } else if name.is_some() || site.is_some() {
+    match state.name_founder(name, &host::name(), site) {
         // That is no reason to hold up a restore.
-        tracing::warn!(
-            "the backup is of an earlier release, which records neither the name nor the site; \
-             set them with `watchword members edit` after `watchword upgrade --finish`"
-        );
+        Err(Refusal::FeatureDisabled(_)) => tracing::warn!(
+            "the backup records no node names or sites; set them with `watchword members edit`"
+        ),
+        named => named.map_err(AdminError::from)?,
     }
     let (address, node) = (config.peers.advertised(), identity.node);
     let segments =

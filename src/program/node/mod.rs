@@ -39,6 +39,7 @@ use watchword_keys::pki::{PkiError, PrivateKey};
 use watchword_keys::{KeyError, Keyring, Owner, is_private};
 
 pub mod admission;
+mod background;
 pub(crate) mod bootstrap;
 mod certificate;
 mod certificate_follower;
@@ -73,6 +74,8 @@ pub use witness::{Witness, WitnessFronts};
 
 /// How long a start waits for a leader. After that it reports the node as started anyway.
 const LEADER_WAIT: Duration = Duration::from_secs(5);
+/// The same for the upgrade of outdated data.
+const UPGRADE_WAIT: Duration = Duration::from_secs(5);
 
 /// Why a node could not be made, started or stopped.
 #[derive(Debug, thiserror::Error)]
@@ -322,6 +325,8 @@ impl Node {
             Self { cluster: cluster.clone(), admin: admin.clone(), services, fixed, stop_delay };
         if let Err(error) = cluster.wait_for_leader(LEADER_WAIT).await {
             tracing::warn!(%error, "started without a leader");
+        } else if tokio::time::timeout(UPGRADE_WAIT, node.services.upgraded()).await.is_err() {
+            tracing::warn!("started without current data; see: watchword status");
         }
         if let Err(error) = found(config, &identity, &admin).await {
             log_cleanup_error(node.close().await);

@@ -33,9 +33,10 @@ pub(super) struct PortGate {
 }
 
 impl PortGate {
-    /// Follows `is_ready` in a task, until `stop`.
+    /// Follows `is_ready` in a task, from when the data is `upgraded` until `stop`.
     pub(super) fn start(
         is_ready: impl Fn() -> bool + Send + Sync + 'static,
+        upgraded: CancellationToken,
         stop: &CancellationToken,
         tasks: &TaskTracker,
     ) -> Self {
@@ -50,6 +51,7 @@ impl PortGate {
                     sleep(START_PAUSE).await;
                 }
             };
+            closing.run_until_cancelled(upgraded.cancelled()).await;
             closing.run_until_cancelled(timeout(START_WAIT, first_ready)).await;
             started.cancel();
             closing.run_until_cancelled(follow(is_ready, &open)).await;

@@ -20,6 +20,7 @@ use tokio_util::task::TaskTracker;
 use watchword_cluster::Cluster;
 
 use super::NodeError;
+use super::background::BackgroundWork;
 use super::bootstrap;
 use super::certificate::{full_name, https_certificate, ldap_certificate};
 use super::certificate_follower::CertificateFollower;
@@ -124,6 +125,7 @@ pub(super) struct Services {
     metrics_address: SocketAddr,
     https_address: Option<SocketAddr>,
     gate: PortGate,
+    work: BackgroundWork,
     stop: CancellationToken,
     tasks: TaskTracker,
     peers: Peers,
@@ -238,16 +240,17 @@ impl Sockets {
             .with_dns_hook(config.hooks.acme_dns.clone())
             .with_declaration(declaration(config))
             .with_data_dir(config.data_dir.clone());
+        let work = BackgroundWork::start(&admin, &stop, &tasks);
         if let Some(https) = &self.https {
             let shared =
                 [https.certificate.clone()].into_iter().chain(ldap_ports.certificate.clone());
             let follower =
                 CertificateFollower::new(config, cluster, keys, &admin, shared.collect());
-            tasks.spawn(follower.follow(stop.clone()));
+            work.spawn(follower.follow(stop.clone()));
         }
         let node = logins.clone();
         let is_ready = move || node.serves();
-        let gate = PortGate::start(is_ready.clone(), &stop, &tasks);
+        let gate = PortGate::start(is_ready.clone(), work.upgraded.clone(), &stop, &tasks);
         if let Some(socket) = self.https {
             let HttpsSocket { listener, certificate, tls, relays, sdk, local, config, .. } = socket;
             logins.set_page_ports(config.page_ports());
@@ -312,9 +315,9 @@ impl Sockets {
             let router = web::for_browsers(router, &[pages::PORTAL_PATH, pages::CONSOLE_PATH]);
             let (connections, hosts) = mpsc::channel(RELAYS_MAX);
             let handoff = AlpnHandoff { protocol: RELAY_PROTOCOL, tls: relays, connections };
-            tasks.spawn(logins.clone().accept_delivery_hosts(hosts, stop.clone()));
+            work.spawn(logins.clone().accept_delivery_hosts(hosts, stop.clone()));
             if let Some(listener) = local {
-                tasks.spawn(
+                work.spawn(
                     limited(router.clone()).serve(HttpListener::Tcp(listener), stop.clone()),
                 );
             }
@@ -322,36 +325,31 @@ impl Sockets {
             tasks.spawn(gate.hold(server.serve(balanced(listener), stop.clone())));
             tasks.spawn(certificate.follow(stop.clone()));
         }
-        tasks.spawn(logins.clone().conclude_unanswered(stop.clone()));
-        tasks.spawn(logins.clone().record_incomplete(stop.clone()));
+        work.spawn(logins.clone().conclude_unanswered(stop.clone()));
+        work.spawn(logins.clone().record_incomplete(stop.clone()));
         let journal = Arc::new(JournalFile::in_dir(&config.data_dir));
-        tasks.spawn(logins.clone().serve_as_deputy(journal, stop.clone()));
-        tasks.spawn(logins.clone().process_sms_reports(stop.clone()));
-        tasks.spawn(admin.clone().send_notices(stop.clone()));
-        tasks.spawn(admin.fingerprinter().run(stop.clone()));
-        tasks.spawn(admin.campaigner().run(stop.clone()));
+        work.spawn(logins.clone().serve_as_deputy(journal, stop.clone()));
+        work.spawn(logins.clone().process_sms_reports(stop.clone()));
+        work.spawn(admin.clone().send_notices(stop.clone()));
+        work.spawn(admin.fingerprinter().run(stop.clone()));
+        work.spawn(admin.campaigner().run(stop.clone()));
         let restoring = stop.clone().run_until_cancelled_owned(admin.clone().restore_jobs());
-        tasks.spawn(async { restoring.await.unwrap_or(()) });
-        tasks.spawn(admin.clone().send_logouts(stop.clone()));
-        tasks.spawn(logins.gateways.clone().run(stop.clone()));
-        tasks.spawn(admin.disconnector().run(stop.clone()));
-        tasks.spawn(admin.key_owner_lookup().run(stop.clone()));
-        tasks.spawn(admin.reporter().run(stop.clone()));
-        tasks.spawn(admin.clone().guard_unfinished_upgrade(stop.clone()));
-        tasks.spawn(admin.upgrade_finisher().run(stop.clone()));
-        tasks.spawn(admin.clone().renew_certificate(stop.clone()));
-        tasks.spawn(admin.clone().synchronise(stop.clone()));
-        tasks.spawn(admin.clone().provide_saml_key(stop.clone()));
+        work.spawn(async { restoring.await.unwrap_or(()) });
+        work.spawn(admin.clone().send_logouts(stop.clone()));
+        work.spawn(logins.gateways.clone().run(stop.clone()));
+        work.spawn(admin.disconnector().run(stop.clone()));
+        work.spawn(admin.key_owner_lookup().run(stop.clone()));
+        work.spawn(admin.reporter().run(stop.clone()));
+        work.spawn(admin.upgrade_finisher().run(stop.clone()));
+        work.spawn(admin.clone().renew_certificate(stop.clone()));
+        work.spawn(admin.clone().synchronise(stop.clone()));
+        work.spawn(admin.clone().provide_saml_key(stop.clone()));
         let backups = config.backup_dir.clone().unwrap_or_else(|| config.data_dir.join("backups"));
-        tasks.spawn(admin.clone().write_backups(
-            backups,
-            config.hooks.backup.clone(),
-            stop.clone(),
-        ));
-        tasks.spawn(admin.clone().send_alerts());
-        tasks.spawn(admin.clone().apply_declaration());
-        tasks.spawn(admin.clone().watch_directories());
-        tasks.spawn(admin.clone().send_to_syslog());
+        work.spawn(admin.clone().write_backups(backups, config.hooks.backup.clone(), stop.clone()));
+        work.spawn(admin.clone().send_alerts());
+        work.spawn(admin.clone().apply_declaration());
+        work.spawn(admin.clone().watch_directories());
+        work.spawn(admin.clone().send_to_syslog());
         let exchanges = Arc::new(RadiusHandler::new(logins.clone(), keys.clone(), &config.radius));
         for listener in self.radius.into_iter().chain(self.accounting) {
             tasks.spawn(gate.hold(listener.serve(exchanges.clone(), stop.clone(), tasks.clone())));
@@ -425,6 +423,7 @@ impl Sockets {
             metrics_address,
             https_address,
             gate,
+            work,
             stop,
             tasks,
             peers,
@@ -524,7 +523,12 @@ impl Services {
     where
         Task: Future<Output = ()> + Send + 'static,
     {
-        self.tasks.spawn(task(self.stop.clone()));
+        self.work.spawn(task(self.stop.clone()));
+    }
+
+    /// Waits until the data is no longer outdated.
+    pub(super) async fn upgraded(&self) {
+        self.work.upgraded.cancelled().await;
     }
 
     /// Takes no new connections, and gives the newest time to send their requests.

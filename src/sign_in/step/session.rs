@@ -112,13 +112,7 @@ pub(crate) async fn send(visitor: &Visitor, step: SignIn) -> Result<SignedIn, Pa
     let (application, session) = (visitor.application_id(), visitor.replaced_session());
     let body =
         SignIn { portal: visitor.site.profile.is_self_service(), application, session, ..step };
-    match visitor.call(CreateSession { body: body.clone() }).await {
-        // Such a node knows no copies, so at a second one a wrong password would count twice.
-        Err(error) if error.is_of_earlier_release() => {
-            visitor.call_once(CreateSession { body: SignIn { page: None, ..body } }).await
-        }
-        answer => answer,
-    }
+    visitor.call(CreateSession { body }).await
 }
 
 /// Whether the person can go on without typing the password again.

@@ -72,7 +72,7 @@ class Company:
         (root / "users.csv").write_text("username,totp_key,hotp_key\n" + "".join(rows))
         (root / "secret").write_bytes(RADIUS_SECRET)
         cli("user", "import", root / "users.csv")
-        cli("client", "add", "radius", "gateway", "--address", f"{address(CLIENTS)}/32", "--secret-file", root / "secret",
+        cli("application", "add", "radius", "gateway", "--address", f"{address(CLIENTS)}/32", "--secret-file", root / "secret",
             "--first-factor", "none")
         cli("settings", "set", "totp.window_steps", WINDOW)
         cli("settings", "set", "totp.drift_steps_max", 0)
@@ -97,13 +97,13 @@ class Company:
         return found and int(found[1])
 
     def allow_alone(self):
-        self.office.cli("site", "allow-alone", "Branch", "--hours", 8)
+        self.office.cli("site", "enable-offline", "Branch", "--hours", 8)
         wait_until("the deputy holds its lease", lambda: self.gauge("lease_end_timestamp_seconds"))
         # Then it claims the tokens.
         time.sleep(3)
 
     def forbid_alone(self):
-        self.office.cli("site", "forbid-alone", "Branch")
+        self.office.cli("site", "disable-offline", "Branch")
         wait_until("the deputy has given its lease back", lambda: self.gauge("site_alone") is None)
 
     def wait_until_back(self):

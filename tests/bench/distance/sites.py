@@ -256,9 +256,9 @@ def found_company(program, root):
     (root / "secret").write_bytes(RADIUS_SECRET)
     cli("user", "import", root / "users.csv")
     cli("admin", "add", "owner", "--role", "owner")
-    cli("client", "add", "radius", "gateway", "--address", f"{address(CLIENTS)}/32", "--secret-file", root / "secret")
+    cli("application", "add", "radius", "gateway", "--address", f"{address(CLIENTS)}/32", "--secret-file", root / "secret")
     cli("settings", "set", "invitation.needs_password", "0")
-    code = json.loads(cli("device", "invite", "bob", "--format", "json"))["code"]
+    code = json.loads(cli("method", "invite", "bob", "--format", "json"))["code"]
     run(program, "phone", "activate", code, "--server", f"https://{address(1)}:8443", "--ca-file", root / "ca.pem",
         "--file", root / "phone.json")
     return cluster

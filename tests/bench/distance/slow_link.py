@@ -141,7 +141,7 @@ def found_cluster(root, args):
     first.cli("init")
     first.start("serve")
     first.wait_until(lambda status: status["ready"])
-    first.cli("client", "add", "radius", "gateway", "--address", f"{FAR}/32",
+    first.cli("application", "add", "radius", "gateway", "--address", f"{FAR}/32",
               "--secret-file", root / "secret", "--first-factor", "none")
     first.cli("user", "import", root / "users.csv")
     imported = first.status()["applied"]

@@ -190,7 +190,7 @@ import_users() { on "$first_node" user import "$1" > "$dir/import.log" 2>&1 || {
 # A client that sends passcodes alone, with its secret in "$dir/secret".
 add_client() {
     printf 'bench-secret-0123456789\n' > "$dir/secret"
-    on "$first_node" client add radius bench --address 127.0.0.1/32 --secret-file "$dir/secret" --first-factor none > "$dir/client.log"
+    on "$first_node" application add radius bench --address 127.0.0.1/32 --secret-file "$dir/secret" --first-factor none > "$dir/client.log"
 }
 
 # log_in FILE ARGUMENT…: what the generator reports of logins at all nodes. It takes the place of the shell that it is called in.

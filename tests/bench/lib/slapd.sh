@@ -89,8 +89,8 @@ join_company() {
             --account "$reader" --account-password-file "$dir/reader.password" --sign-in no
         on "$first_node" sync add example.org --every 24h
         printf '%s\n' "${groups[@]}" | xargs -n 100 "$program" group sync example.org --config "$dir/$first_node/watchword.toml"
-        on "$first_node" sync rule add example.org --unit people --no-preview
+        on "$first_node" sync rule add example.org --ou people --no-preview
         on "$first_node" sync run example.org --link
-        on "$first_node" client edit bench --first-factor example.org --allow-group vpn
+        on "$first_node" application edit bench --first-factor example.org --allow-group vpn
     } > "$dir/company.log" 2>&1
 }

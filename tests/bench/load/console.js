@@ -26,9 +26,9 @@ async function open(page, cookie) {
   return answer;
 }
 
-/** The other pages that open without parameters. The manual lists all routes, so new pages are timed, too. */
+/** The other pages that open without parameters. That table lists all routes, so new pages are timed, too. */
 async function otherPages(cookie) {
-  const table = readFileSync(`${__dirname}/../../../docs/reference/console-permissions.md`, 'utf8');
+  const table = readFileSync(`${__dirname}/../../it/console/permissions.txt`, 'utf8');
   const routes = [...table.matchAll(/^\| `\/([^`]*)`/gm)].map(([, route]) => route);
   const named = routes.map((route) => route.replace('people/named/{name}', `people/named/${person}`).replace('applications/named/{name}', 'applications/named/bench'));
   const pages = [];

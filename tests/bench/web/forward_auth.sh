@@ -30,7 +30,7 @@ start_nodes
 add_users
 node=127.0.0.1:$(https_port 1)
 on 1 settings set app.url "https://$node" > "$dir/settings.log"
-on 1 client add forward-auth sites --site "https://${site[new_checked]}" --site "https://${site[kept_checked]}" \
+on 1 application add forward-auth sites --site "https://${site[new_checked]}" --site "https://${site[kept_checked]}" \
     --second-factor none > "$dir/client.log"
 
 # manual BLOCK: the manual's `upstream` or `server`, for this machine. The node's certificate is called "server".

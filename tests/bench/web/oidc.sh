@@ -34,7 +34,7 @@ add_users
 ours=https://127.0.0.1:$(https_port 1)
 theirs=https://127.0.0.1:$((first_port + 4))
 on 1 settings set app.url "$ours" > "$dir/settings.log"
-secret=$(on 1 client add oidc wiki --redirect-uri "$callback" --format json | sed -n 's/.*"secret": *"\([^"]*\)".*/\1/p')
+secret=$(on 1 application add oidc wiki --redirect-uri "$callback" --format json | sed -n 's/.*"secret": *"\([^"]*\)".*/\1/p')
 
 coproc provider { exec node "$bench/lib/oidc_provider.js" "$theirs" "$dir/server.pem" "$dir/server.key" "$secret" "$callback" 2> "$dir/provider.log"; }
 pids+=("$provider_PID")

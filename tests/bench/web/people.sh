@@ -36,7 +36,7 @@ on 1 user import "$dir/import.csv" > "$dir/import.log" 2>&1
 tail -n 1 "$dir/import.log"
 
 api=https://127.0.0.1:$programs/MultiFactorAuthWebServiceSdk/v1
-on 1 client add sdk programs > "$dir/client.log" 2>&1
+on 1 application add sdk programs > "$dir/client.log" 2>&1
 key=$(on 1 key add programs --permission users.see --permission logins.decide)
 printf 'header = "Authorization: Bearer %s"\ncacert = "%s"\nsilent\n' "$key" "$dir/server.pem" > "$dir/curlrc"
 
@@ -75,7 +75,7 @@ echo "node: $(memory) MiB after the list"
 printf 'username,password_hash\nwaiting,"%s"\n' "$cheap_hash" > "$dir/one.csv"
 on 1 user import "$dir/one.csv" > /dev/null 2>&1
 on 1 settings set invitation.needs_password 0 > /dev/null
-code=$(on 1 device invite waiting --format json | sed -n 's/.*"code": "\([^"]*\)".*/\1/p')
+code=$(on 1 method invite waiting --format json | sed -n 's/.*"code": "\([^"]*\)".*/\1/p')
 "$watchword" phone activate "$code" --server "https://127.0.0.1:$apps" --ca-file "$dir/server.pem" --file "$dir/phone.json" > /dev/null
 login=$(curl --config "$dir/curlrc" "$api/authentications" --json '{"username": "waiting", "password": "correct horse"}' |
     sed -n 's/.*"id":"\([^"]*\)".*/\1/p')

@@ -31,7 +31,7 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -su
 
 start_nodes
 add_users
-on 1 client add sdk programs --first-factor none > "$dir/client.log"
+on 1 application add sdk programs --first-factor none > "$dir/client.log"
 on 1 key add programs > "$dir/api.key"
 
 over_radius=(radius --server "127.0.0.1:$first_port" --secret-file "$dir/secret")

@@ -8,7 +8,7 @@ use watchword_api::{self as api, AlertCode, KeySpec, MadeKey, RoleFilter, Upgrad
 use super::evidence::session;
 use super::owner::appoint;
 use crate::harness::{
-    Outcome as _, Scene, assert_says, days, flow, flow_at_levels, press, text, texts,
+    Outcome as _, Scene, assert_says, days, flow, flow_at_both_levels, press, text, texts,
 };
 
 async fn add_key(at: &Scene, secret: &str, permissions: &[&str]) -> MadeKey {
@@ -140,7 +140,7 @@ fn only_another_administrator_takes_a_held_key_over_and_then_answers_for_it() {
 
 #[test]
 fn upgrade_finds_the_owners_of_older_keys_in_the_audit_log() {
-    flow_at_levels(&[4, 5], async |at| {
+    flow_at_both_levels(async |at| {
         let adam = session(&at, "adam", "administrator").await;
         let first = add_key(&at, &adam, &["users.see", "clients.edit"]).await;
         let second = add_key(&at, secret(&first), &["users.see"]).await;

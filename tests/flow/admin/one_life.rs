@@ -14,7 +14,7 @@ use watchword_core::user::device::Kind;
 use watchword_keys::Owner;
 
 use crate::harness::{
-    Accepted, Nas, Outcome as _, Rejected, SECRET, Scene, flow, flow_at_level, flow_from_level,
+    Accepted, Nas, Outcome as _, Rejected, SECRET, Scene, flow, flow_at_both_levels, flow_at_level,
     minutes, text,
 };
 
@@ -99,7 +99,7 @@ async fn finish_upgrade(at: &Scene) {
 
 #[test]
 fn a_token_key_is_neither_shared_nor_added_again_after_its_revocation() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         company(&at, hotp()).await;
         assert_key_stays_out(&at, "another token already has").await;
         at.revoke_first_device("jo").await;
@@ -109,7 +109,7 @@ fn a_token_key_is_neither_shared_nor_added_again_after_its_revocation() {
 
 #[test]
 fn a_token_key_stays_revoked_through_an_upgrade_two_rotations_and_a_restore() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         let vpn = company(&at, hotp()).await;
         finish_upgrade(&at).await;
         at.rekey().await;
@@ -126,7 +126,7 @@ fn a_token_key_stays_revoked_through_an_upgrade_two_rotations_and_a_restore() {
 
 #[test]
 fn the_leader_fingerprints_old_secrets_by_itself_and_they_keep_working() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         let vpn = company(&at, hotp()).await;
         finish_upgrade(&at).await;
         at.wait(minutes(1)).await;
@@ -154,7 +154,7 @@ fn a_long_key_and_its_hash_are_one_key() {
 
 #[test]
 fn a_hardware_token_keeps_its_counter_when_it_moves_or_is_revived() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         let vpn = company(&at, hotp()).await;
         for username in [None, text("ann")] {
             let body = api::Assignment { username };
@@ -193,7 +193,7 @@ fn a_restored_user_does_not_get_a_key_back_that_has_moved_on() {
 
 #[test]
 fn a_revoked_api_key_is_refused_at_any_application() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         for name in ["one", "other"] {
             let protocol = ClientProtocol::Sdk(api::SdkChange {});
             let body = ClientSpec { name: name.to_owned(), protocol, policy: Default::default() };
@@ -220,7 +220,7 @@ async fn set_secret(at: &Scene, name: &str, secret: &str, overlap: u64) -> Resul
 
 #[test]
 fn a_replaced_shared_secret_stays_out_while_a_live_one_can_be_shared() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         at.client("a").await;
         finish_upgrade(&at).await;
         at.client("b").await;

@@ -6,7 +6,7 @@ use watchword_core::access::actor::Actor;
 use watchword_core::id::UserId;
 use watchword_core::user::device::Contact;
 
-use crate::harness::{Outcome as _, Rejected, Scene, days, flow, flow_from_level, text, texts};
+use crate::harness::{Outcome as _, Rejected, Scene, days, flow, text, texts};
 
 pub(crate) const PASSWORD: &str = "correct horse";
 
@@ -53,7 +53,7 @@ fn assert_locks_out<T>(result: Result<T, AdminError>) {
 
 #[test]
 fn denied_networks_that_cover_every_owner_are_refused_in_any_spelling() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         at.user("ann").with_password(PASSWORD).with_hotp().await;
         appoint(&at, "ann", "owner").await;
         for networks in [
@@ -87,7 +87,7 @@ fn denied_networks_that_cover_every_owner_are_refused_in_any_spelling() {
 
 #[test]
 fn all_of_ipv4_can_be_denied_once_an_owner_has_signed_in_over_ipv6() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         let ann = at.user("ann").with_password(PASSWORD).with_hotp().await;
         appoint(&at, "ann", "owner").await;
         let body = api::SignIn {
@@ -112,7 +112,7 @@ fn all_of_ipv4_can_be_denied_once_an_owner_has_signed_in_over_ipv6() {
 
 #[test]
 fn last_owner_keeps_a_usable_method_with_a_spent_budget_or_a_group_override() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         at.carrier().await;
         at.set("lockout.guess_budget", "10").await;
         at.set("lockout.passcode_failures", "0").await;

@@ -10,7 +10,7 @@ use watchword_auth::AppAnswer;
 use watchword_core::user::device::Contact;
 
 use crate::admin::owner::{PASSWORD, appoint};
-use crate::harness::{Outcome as _, Rejected, Scene, flow_at_both_levels, text};
+use crate::harness::{Outcome as _, Rejected, Scene, flow, text};
 
 /// Long enough for the leader to look at what has changed.
 const LOOK: Duration = Duration::from_secs(2);
@@ -31,7 +31,7 @@ async fn helped(at: &Scene, name: &str) -> [bool; 2] {
 
 #[test]
 fn what_a_help_desk_has_issued_ends_when_it_may_no_longer_help() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let desk = administrator(&at, "desk", "helpdesk").await;
         for name in ["bob", "jo"] {
             at.user(name).await;
@@ -55,7 +55,7 @@ fn what_a_help_desk_has_issued_ends_when_it_may_no_longer_help() {
 
 #[test]
 fn the_session_of_a_blocked_administrator_does_not_come_back() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let ann = administrator(&at, "ann", "administrator").await;
         at.perform_as(&ann, api::ShowAccount {}).await.done();
         let body = BlockSpec { reason: "laptop stolen".to_owned(), ..BlockSpec::default() };
@@ -69,7 +69,7 @@ fn the_session_of_a_blocked_administrator_does_not_come_back() {
 
 #[test]
 fn the_only_owner_keeps_her_last_method_and_is_not_blocked_for_a_fraud() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         at.set("fraud.block_days", "7").await;
         let ann = administrator(&at, "ann", "owner").await;
         let id = at.view("ann").await.devices.remove(0).id;
@@ -92,13 +92,11 @@ fn the_only_owner_keeps_her_last_method_and_is_not_blocked_for_a_fraud() {
 
 #[test]
 fn a_person_hears_of_a_bypass_and_of_an_invited_phone() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let carrier = at.carrier().await;
         at.user("jo").await;
         at.add_phone("jo", "+442079460123", Contact::Text).await;
-        if at.is_upgraded() {
-            at.set("notify.changes_by_others", "1").await;
-        }
+        at.set("notify.changes_by_others", "1").await;
         at.wait(LOOK).await;
         at.bypass("jo", None).await.done();
         let (_, first) = carrier.text(0).await;
@@ -107,7 +105,7 @@ fn a_person_hears_of_a_bypass_and_of_an_invited_phone() {
         let (_, second) = carrier.text(1).await;
         assert!(second.contains("Added%20to%20your%20account"), "{second}");
         let link = first.split_once("not-me%2F").map(|(_, link)| link.to_owned());
-        assert_eq!(link.is_some(), at.is_upgraded(), "{first}");
+        assert!(link.is_some(), "{first}");
         if let Some(link) = link {
             at.perform(api::DisputeChange { body: Objection { link } }).await.done();
             let jo = at.view("jo").await;
@@ -118,7 +116,7 @@ fn a_person_hears_of_a_bypass_and_of_an_invited_phone() {
 
 #[test]
 fn a_link_from_before_a_restore_blocks_nobody_else() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let carrier = at.carrier().await;
         let mut sessions = Vec::new();
         for (name, number) in [("jo", "+442079460123"), ("kim", "+442079460124")] {

@@ -6,8 +6,7 @@ use watchword_api::{
 };
 
 use crate::harness::{
-    Accepted, Outcome as _, Pages, Scene, assert_says, days, flow, flow_at_both_levels, minutes,
-    text, texts,
+    Accepted, Outcome as _, Pages, Scene, assert_says, days, flow, minutes, text, texts,
 };
 use crate::people::campaign;
 
@@ -104,15 +103,14 @@ fn each_exception_has_its_users_its_uses_and_its_author() {
 }
 
 #[test]
-fn a_recommendation_passes_after_its_remedy_and_a_new_setting_waits_for_the_upgrade() {
-    flow_at_both_levels(async |at| {
+fn a_recommendation_passes_after_its_remedy() {
+    flow(async |at| {
         at.set("lockout.password_failures", "0").await;
         let report = check(&at).await;
         assert_eq!(report.recommendations[0].code, Code::NoPasswordLockout);
         let lockout = Remedy::apply_settings([("lockout.password_failures", 10)]);
         assert_eq!(remedy(&report, Code::NoPasswordLockout), Some(&lockout));
         let verify = Remedy::apply_settings([("recovery.verify_caller", 1)]);
-        let verify = if at.is_upgraded() { verify } else { Remedy::FinishUpgrade };
         assert_eq!(remedy(&report, Code::CallerUnverified), Some(&verify));
 
         at.set("lockout.password_failures", "10").await;

@@ -3,7 +3,7 @@
 use watchword_api as api;
 use watchword_core::settings::table;
 
-use crate::harness::{Outcome as _, Scene, assert_says, days, flow, flow_from_level, press, text};
+use crate::harness::{Outcome as _, Scene, assert_says, days, flow, press};
 
 /// The settings that do not have their default.
 async fn changed(at: &Scene) -> Vec<String> {
@@ -12,22 +12,6 @@ async fn changed(at: &Scene) -> Vec<String> {
         .filter(|one| !one.is_default)
         .map(|one| format!("{} = {}", one.key, one.value))
         .collect()
-}
-
-#[test]
-fn time_zone_that_older_nodes_lack_needs_a_finished_upgrade() {
-    flow_from_level(4, async |at| {
-        at.set("user.time_zone", "America/Santiago").await;
-        let changes = [("user.time_zone".to_owned(), text("America/Coyhaique"))].into();
-        let body = api::SettingsEdit { changes, ..Default::default() };
-        let result = at.perform(api::EditSettings { query: Default::default(), body }).await;
-        if at.is_upgraded() {
-            result.done();
-        } else {
-            let reason = result.refused();
-            assert!(reason.contains("feature level 5 is not enabled"), "{reason}");
-        }
-    });
 }
 
 #[test]

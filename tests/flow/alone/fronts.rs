@@ -222,9 +222,6 @@ fn each_front_of_the_cluster_asks_for_the_next_code_and_counts_no_failure() {
 #[ignore = "slow"]
 fn a_site_that_is_alone_lets_no_non_member_in() {
     flow_with_deputy(async |branch| {
-        if !branch.head.is_upgraded() {
-            return;
-        }
         let bob =
             branch.head.user("bob").with_password(PASSWORD).with_totp().in_groups(&["vpn"]).await;
         let limit =

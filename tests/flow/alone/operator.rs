@@ -12,7 +12,7 @@ use watchword_sim::environment::entropy;
 use super::{
     PASSWORD, allow, flow_with_deputy, flow_with_neighbour, lease_of, terms, until, until_leased,
 };
-use crate::harness::{Accepted, Outcome as _, Question, Scene, flow_at_both_levels, minutes, text};
+use crate::harness::{Accepted, Outcome as _, Question, Scene, flow, minutes, text};
 
 /// Longer than the nodes wait before they send an alert about a cut.
 const ALERTED: Duration = Duration::from_secs(30);
@@ -126,10 +126,9 @@ fn one_request_chooses_a_deputy_and_warns_of_what_will_not_work() {
 
 #[test]
 fn a_cluster_that_cannot_do_it_yet_says_what_comes_first() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let reason = at.perform(request("Lisbon", |_| {})).await.refused();
-        let first =
-            if at.is_upgraded() { "assign nodes to sites first" } else { "finish the upgrade" };
+        let first = "assign nodes to sites first";
         assert!(reason.contains(first), "{reason}");
     });
 }

@@ -9,8 +9,8 @@ use watchword_api::{self as api, CapacityKind, CapacityLimit, HeadroomView};
 use watchword_base::clock;
 
 use crate::harness::{
-    Accepted, Nas, Outcome as _, Placement, Rejected, Scene, days, flow, flow_at_both_levels,
-    flow_of, flow_of_three, minutes, text,
+    Accepted, Nas, Outcome as _, Placement, Rejected, Scene, days, flow, flow_of, flow_of_three,
+    minutes, text,
 };
 
 async fn headroom(at: &Scene) -> HeadroomView {
@@ -70,7 +70,7 @@ fn all_nodes_name_the_same_busiest_minute_until_it_has_expired() {
 #[test]
 #[ignore = "slow"]
 fn asking_writes_nothing_and_measures_once_a_minute() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let entries = at.entries();
         let first = headroom(&at).await;
         let kinds = [Passwords, Processor, Log];

@@ -118,3 +118,20 @@ fn upgrade_is_not_scheduled_while_a_release_is_unknown() {
         assert!(at.node(1).perform(api::ShowUpgrade {}).await.done().finishes_at.is_some());
     });
 }
+
+#[test]
+fn outdated_data_takes_no_change_until_a_majority_has_raised_it() {
+    for level in 1..PREVIOUS {
+        flow_of_three_at_level(level, async |at| {
+            let body = api::UserSpec { username: "jo".to_owned(), ..Default::default() };
+            let refused = at.perform(api::AddUser { body: body.clone() }).await.refused();
+            assert!(refused.contains("a majority of the voters"), "{refused}");
+            let status = at.perform(api::ShowStatus {}).await.done();
+            assert!(!status.ready, "{status:?}");
+
+            at.node(2).run(async |node| node.admin.data_upgrader().run().await).await;
+            at.perform(api::AddUser { body }).await.done();
+            assert_eq!(at.look(|state| state.feature_level()), PREVIOUS);
+        });
+    }
+}

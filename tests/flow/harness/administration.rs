@@ -114,7 +114,7 @@ impl Scene {
     /// Creates those of these groups that do not exist yet.
     pub(crate) async fn groups(&self, names: &[&str]) {
         for name in names.iter().map(|name| (*name).to_owned()) {
-            let is_new = self.look(|it| it.rules().has_groups && it.group_by_name(&name).is_none());
+            let is_new = self.look(|it| it.group_by_name(&name).is_none());
             if is_new {
                 self.perform(api::AddGroup { body: api::GroupSpec { name } }).await.done();
             }

@@ -51,20 +51,9 @@ pub(crate) fn flow_at_level(level: u32, test: impl AsyncFnOnce(Scene) + Send + '
     run(1, Vec::new(), level, Box::new(|scene| Box::pin(test(scene))));
 }
 
-/// Runs a test with one node twice: before an upgrade from feature level 2 is finished, and after it.
+/// Runs a test with one node twice: before the upgrade from the previous release is finished, and after it.
 pub(crate) fn flow_at_both_levels(test: impl AsyncFn(Scene) + Clone + Send + 'static) {
-    flow_from_level(2, test);
-}
-
-/// Runs a test with one node at feature level `first`, and then at the newest. So each rule that came
-/// after `first` is off in one run and on in the other.
-pub(crate) fn flow_from_level(first: u32, test: impl AsyncFn(Scene) + Clone + Send + 'static) {
-    flow_at_levels(&[first], test);
-}
-
-/// Runs a test with one node at each of the `earlier` feature levels, and then at the newest.
-pub(crate) fn flow_at_levels(earlier: &[u32], test: impl AsyncFn(Scene) + Clone + Send + 'static) {
-    for &level in earlier.iter().chain(&[FEATURE_LEVEL]) {
+    for level in [FEATURE_LEVEL - 1, FEATURE_LEVEL] {
         println!("feature level {level}");
         let test = test.clone();
         run(1, Vec::new(), level, Box::new(|scene| Box::pin(async move { test(scene).await })));

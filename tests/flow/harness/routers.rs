@@ -20,7 +20,7 @@ use watchword_front_soap as soap;
 use watchword_front_web::{for_programs, forwarding_api, in_process_api, with_programs};
 use watchword_sim::environment::host::Handles;
 
-use super::browser::{Pages, of_earlier_release};
+use super::browser::Pages;
 use super::scene::Scene;
 
 /// The REST API.
@@ -80,9 +80,6 @@ impl Routers {
             Front::Pages(Pages::Console) => console(nodes(), CancellationToken::new()),
             Front::Pages(Pages::Portal) => portal(nodes()),
             Front::Pages(Pages::PortalInDmz) => portal(NodeApi::new(self.api())),
-            Front::Pages(Pages::PortalOfEarlierNodes) => {
-                portal(NodeApi::new(of_earlier_release(self.api())))
-            }
             Front::Sso => Router::new()
                 .nest_service(SSO_PATH, watchword_front_sso::router(logins, nodes()))
                 .nest_service(PORTAL_PATH, portal(nodes())),

@@ -416,7 +416,6 @@ async fn software(host: Rc<Host>, ports: DisconnectPorts) -> turmoil::Result {
         tokio::join!(
             concluding,
             logins.clone().record_incomplete(stop.clone()),
-            admin.clone().guard_unfinished_upgrade(stop.clone()),
             admin.clone().synchronise(stop.clone()),
             admin.clone().provide_saml_key(stop.clone()),
             admin.fingerprinter().run(stop.clone()),

@@ -52,8 +52,10 @@ impl Scene {
     /// Does what the leader would have done if its steady clock had seen `time`, which is at most a day.
     async fn advance_measured_time(&self, time: Duration) {
         let ms = in_ms(time);
-        let measured = self.look(|it| it.rules().protects_logs.then(|| it.history().measured()));
-        let Some(measured) = measured.filter(|_| ms >= MEASURED_TIME_STEP_MS) else { return };
+        let measured = self.look(|it| it.history().measured());
+        if ms < MEASURED_TIME_STEP_MS {
+            return;
+        }
         let command = AdvanceMeasuredTime { to: measured.plus_ms(ms) };
         let applied = self.run(async |node| node.cluster.propose(command.into()).await).await;
         applied.expect("the node takes entries");

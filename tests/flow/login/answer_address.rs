@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::harness::{Scene, flow_at_levels};
+use crate::harness::{Scene, flow};
 
 const HOME: &str = "198.51.100.7";
 
@@ -13,7 +13,7 @@ async fn post(at: &Scene, key: &str, path: &str, body: &Value) -> Value {
 
 #[test]
 fn passcode_in_second_request_keeps_the_users_address() {
-    flow_at_levels(&[4], async |at| {
+    flow(async |at| {
         let jo = at.user("jo").with_hotp().await;
         let key = at.shop_key(&["logins.decide"]).await;
         let first = json!({ "username": "jo", "remote": HOME });
@@ -22,7 +22,6 @@ fn passcode_in_second_request_keeps_the_users_address() {
         let answered = post(&at, &key, &path, &json!({ "answer": jo.passcode(0) })).await;
         assert_eq!(answered["status"], "accepted");
         let logged = at.attempts().await.pop().expect("a sign-in").remote;
-        // Until the upgrade is finished, a node of 1.0 must be able to take the answer.
-        assert_eq!(logged, if at.is_upgraded() { HOME } else { "" });
+        assert_eq!(logged, HOME);
     });
 }

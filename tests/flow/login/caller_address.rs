@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use watchword_core::client::Scope;
 
-use crate::harness::{Call, Outcome as _, Scene, flow, flow_from_level, minutes, texts};
+use crate::harness::{Call, Outcome as _, Scene, flow, minutes, texts};
 use crate::soap::script::Script;
 
 /// The harness's programs and plug-ins call from here.
@@ -25,7 +25,7 @@ fn is_familiar(at: &Scene, address: &str) -> bool {
 
 #[test]
 fn rest_sign_in_without_remote_is_denied_from_a_denied_network() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         let jo = at.user("jo").with_hotp().await;
         let key = at.shop_key(&["logins.decide"]).await;
         at.edit_client("shop", |it| it.denied_networks = texts(&[CALLERS])).await.done();

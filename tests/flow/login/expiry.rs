@@ -4,9 +4,7 @@ use serde_json::{Value, json};
 use watchword_api::{self as api, Advice, ClientView, ExemptionExpiry};
 use watchword_radius::attribute::AttributeType;
 
-use crate::harness::{
-    Accepted, Outcome as _, Question, Rejected, Scene, days, flow, flow_from_level,
-};
+use crate::harness::{Accepted, Outcome as _, Question, Rejected, Scene, days, flow};
 
 const MARCH: &str = "2027-03-31";
 const JUNE: &str = "2027-06-30";
@@ -45,7 +43,7 @@ fn assert_permanent(findings: &[Advice], expected: &[&str]) {
 
 #[test]
 fn narrowed_network_expires_on_its_date() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         let vpn = at.client("vpn").await;
         at.user("jo").with_password("correct horse").await;
         edit(&at, trusting(&[("198.51.100.0/24", "2027-01-15")])).await;
@@ -68,7 +66,7 @@ fn overlapping_network_inherits_the_date() {
         ("10.2.0.0/16", "never"),
         ("10.2.3.0/24", JUNE),
     ];
-    flow_from_level(4, async move |at| {
+    flow(async move |at| {
         at.client("vpn").await;
         for after in [
             &[("10.1.0.0/25", MARCH), ("10.1.0.128/25", MARCH)][..],
@@ -91,7 +89,7 @@ fn overlapping_network_inherits_the_date() {
 
 #[test]
 fn password_only_keeps_its_date_when_limited_to_a_group_and_back() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         at.groups(&["guests"]).await;
         at.client("vpn").await;
         let expiries = json!([{ "exemption": "password_only", "until": MARCH }]);
@@ -132,7 +130,7 @@ fn only_never_removes_a_date_without_a_warning() {
 
 #[test]
 fn date_survives_copying_sharing_and_leaving_a_policy() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         at.client("vpn").await;
         edit(&at, trusting(&[("10.1.0.0/24", MARCH)])).await;
         let copy = json!({

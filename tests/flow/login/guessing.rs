@@ -15,7 +15,7 @@ use watchword_radius::attribute::AttributeType;
 
 use crate::harness::{
     Accepted, Asked, Nas, Outcome as _, Question, Rejected, Scene, User, assert_says, days, flow,
-    flow_at_both_levels, flow_from_level, flow_of_three, minutes, press, text,
+    flow_of_three, minutes, press, text,
 };
 
 const PASSWORD: &str = "correct horse";
@@ -263,18 +263,6 @@ fn no_sms_is_sent_without_a_budget_until_a_reset_and_a_new_password_restores_it_
 }
 
 #[test]
-fn the_budget_begins_when_the_upgrade_is_finished() {
-    flow_at_both_levels(async |at| {
-        let vpn = at.client("vpn").await;
-        add_user(&at, "jo").await;
-        guess(&vpn, "jo", 1).await;
-        assert_eq!(budget(&at, "jo").await, at.is_upgraded().then_some((1, 99)));
-        let refusal = at.perform(reset("jo", "test")).await.err().and_then(|error| error.code());
-        assert_eq!(refusal, (!at.is_upgraded()).then_some(api::ProblemCode::UpgradeNotFinished));
-    });
-}
-
-#[test]
 fn administrators_see_where_a_stranger_has_locked_a_user_out() {
     flow(async |at| {
         let (vpn, jo) = (at.client("vpn").await, add_user(&at, "jo").await);
@@ -370,7 +358,7 @@ fn five_corrected_passcodes_in_a_year_raise_no_alarm() {
 
 #[test]
 fn current_passcode_works_after_late_ones() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         let vpn = at.client("vpn").await;
         let jo = add_user(&at, "jo").await;
         for late in [1, 1, 2, 2, 0, 0] {

@@ -8,8 +8,7 @@ use watchword_api::{self as api, AlertCode};
 use watchword_base::clock::{self, rfc3339};
 
 use crate::harness::{
-    Accepted, Outcome as _, Question, Rejected, Scene, flow, flow_from_level, flow_of_three,
-    minutes, text,
+    Accepted, Outcome as _, Question, Rejected, Scene, flow, flow_of_three, minutes, text,
 };
 
 const PASSWORD: &str = "correct horse";
@@ -21,7 +20,7 @@ async fn codes(at: &Scene) -> Vec<ReasonCode> {
 #[test]
 #[ignore = "slow"]
 fn an_unanswered_prompt_is_recorded_with_its_own_time_and_counts_no_failure() {
-    flow_from_level(3, async |at| {
+    flow(async |at| {
         at.set("challenge.seconds", "30").await;
         let vpn = at.client("vpn").await;
         at.user("jo").with_password(PASSWORD).with_hotp().await;
@@ -32,9 +31,6 @@ fn an_unanswered_prompt_is_recorded_with_its_own_time_and_counts_no_failure() {
         let after = rfc3339(at.run(async |_| clock::now()).await);
         at.wait(minutes(1)).await;
         let attempts = at.attempts().await;
-        if !at.is_upgraded() {
-            return assert_eq!(attempts.len(), 0, "nodes of the last release could not read it");
-        }
         assert_eq!(codes(&at).await, [PromptUnanswered]);
         assert!((&before..=&after).contains(&&attempts[0].time), "{attempts:?}, {before}");
         assert_eq!(at.view("jo").await.passcode_failures, 0);

@@ -10,7 +10,7 @@ use watchword_sim::peer::directory::CORP;
 use crate::harness::chap::{question, response};
 use crate::harness::{
     Accepted, Asked, Nas, Outcome as _, Pages, Question, Rejected, Scene, Tab, User, assert_says,
-    flow, flow_from_level, flow_of_three, minutes, press, text, texts,
+    flow, flow_of_three, minutes, press, text, texts,
 };
 
 /// What the old server takes from anybody at once.
@@ -275,7 +275,7 @@ fn an_old_server_that_cannot_work_is_refused_with_the_reason() {
 
 #[test]
 fn the_old_server_does_not_hear_of_a_non_member() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         let (vpn, _, heard) = moving(&at).await;
         at.edit_client("vpn", |it| it.allowed_groups = texts(&["sales"])).await.done();
         assert_eq!(vpn.login("bob", BOTH).await, Accepted);

@@ -4,10 +4,7 @@ use watchword_api::{self as api, DeviceKind, DeviceSpec, LoginState, NoFields, S
 use watchword_base::clock;
 use watchword_radius::attribute::AttributeType;
 
-use crate::harness::{
-    Accepted, Outcome as _, Question, Rejected, flow, flow_at_levels, flow_from_level, minutes,
-    text, texts,
-};
+use crate::harness::{Accepted, Outcome as _, Question, Rejected, flow, minutes, text, texts};
 
 const PASSWORD: &str = "correct horse";
 
@@ -17,7 +14,7 @@ fn from_office(typed: &str) -> Question {
 
 #[test]
 fn guesses_in_a_remembered_browser_lock_the_user() {
-    flow_from_level(3, async |at| {
+    flow(async |at| {
         at.edit_client("portal", |it| it.remember_browser_seconds = Some(86_400)).await.done();
         let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
         let with = |code| SignIn {
@@ -46,7 +43,7 @@ fn guesses_in_a_remembered_browser_lock_the_user() {
 
 #[test]
 fn wrong_codes_and_pins_count_in_a_trusted_network_and_the_password_alone_clears_nothing() {
-    flow_at_levels(&[1, 2, 3], async |at| {
+    flow(async |at| {
         let vpn = at.client_with("vpn", |it| it.trusted_networks = texts(&["192.0.2.0/24"])).await;
         let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
         at.set_pin("jo", "8302").await.done();

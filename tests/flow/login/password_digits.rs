@@ -6,7 +6,7 @@ use std::rc::Rc;
 use watchword_api::UserState;
 
 use crate::harness::{
-    Accepted, Asked, Nas, Rejected, Scene, User, assert_says, flow, flow_from_level, minutes, text,
+    Accepted, Asked, Nas, Rejected, Scene, User, assert_says, flow, minutes, text,
 };
 
 const PASSWORD: &str = "summer202612";
@@ -36,7 +36,7 @@ async fn worn_out(at: &Scene) -> (User, Nas, Rc<Cell<u32>>) {
 
 #[test]
 fn typing_errors_never_make_the_right_password_wrong() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         let (jo, vpn, wrong) = worn_out(&at).await;
         for _ in 0..3 {
             assert_eq!(vpn.login("jo", PASSWORD).await, Asked);

@@ -8,9 +8,7 @@ use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::Code;
 
 use crate::harness::chap::{question, response};
-use crate::harness::{
-    Accepted, Asked, Nas, Outcome as _, Question, Rejected, Scene, flow, flow_from_level, text,
-};
+use crate::harness::{Accepted, Asked, Nas, Outcome as _, Question, Rejected, Scene, flow, text};
 
 const PASSWORD: &str = "correct horse";
 const HOME: &str = "192.0.2.7";
@@ -60,11 +58,11 @@ async fn counting_directory(at: &Scene) -> Rc<Cell<usize>> {
 
 #[test]
 fn a_stranger_locks_out_only_unfamiliar_origins() {
-    flow_from_level(3, async |at| {
+    flow(async |at| {
         let vpn = vpn_and_jo(&at, HOME).await;
         let compared = guess(&at, &vpn, |_, it| from(ELSEWHERE, it)).await;
         assert_eq!(sign_in(&vpn, "jo", PASSWORD, ELSEWHERE).await, Rejected);
-        let expected = if at.is_upgraded() { (5, Accepted) } else { (10, Rejected) };
+        let expected = (5, Accepted);
         assert_eq!((compared, sign_in(&vpn, "jo", PASSWORD, HOME).await), expected);
     });
 }

@@ -2,7 +2,7 @@
 
 use watchword_api::UserState;
 
-use crate::harness::{Accepted, Rejected, flow_from_level};
+use crate::harness::{Accepted, Rejected, flow};
 
 const PASSWORD: &str = "correct horse";
 /// More than the failures that lock a user.
@@ -10,7 +10,7 @@ const REPEATS: usize = 12;
 
 #[test]
 fn a_passcode_that_an_application_has_accepted_is_no_guess_there() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
         let (cloud, vpn) =
             (at.ldap_application("cloud", "10.0.0.1", |_| {}).await, at.client("vpn").await);
@@ -32,7 +32,7 @@ fn a_passcode_that_an_application_has_accepted_is_no_guess_there() {
         for _ in 0..REPEATS {
             assert_eq!(vpn.login("jo", &jo.both(0)).await, Rejected);
         }
-        let state = if at.is_upgraded() { UserState::Enabled } else { UserState::Locked };
+        let state = UserState::Enabled;
         assert_eq!(at.view("jo").await.state, state);
     });
 }

@@ -7,8 +7,7 @@ use watchword_api::{
 
 use super::{console, follow};
 use crate::harness::{
-    Accepted, Outcome as _, Rejected, Scene, assert_says, days, flow, flow_at_both_levels, press,
-    text, texts,
+    Accepted, Outcome as _, Rejected, Scene, assert_says, days, flow, press, text, texts,
 };
 
 async fn access(at: &Scene, user: &str, from: &str) -> AccessView {
@@ -64,18 +63,6 @@ fn an_end_date_is_in_the_time_zone_of_the_organisation() {
         assert_eq!(access(&at, "kim", "").await.until, text("2001-02-01T06:00:00Z"));
         let refusal = at.edit_user("kim", |kim| kim.valid_until = text("31.1.")).await.refused();
         assert!(refusal.contains("YYYY-MM-DD"), "{refusal}");
-    });
-}
-
-#[test]
-fn end_dates_and_exemptions_wait_for_the_upgrade_but_effective_access_does_not() {
-    flow_at_both_levels(async |at| {
-        at.client("vpn").await;
-        at.user("kim").with_password("correct horse").with_hotp().await;
-        assert_eq!(access(&at, "kim", "").await.methods, ["hotp"]);
-        let dated = at.edit_user("kim", |kim| kim.valid_until = text("2099-12-31")).await;
-        let exempted = at.perform(exempt("kim", "never")).await;
-        assert_eq!([dated.is_ok(), exempted.is_ok()], [at.is_upgraded(); 2]);
     });
 }
 

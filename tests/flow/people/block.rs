@@ -2,7 +2,7 @@
 
 use watchword_api::{self as api, BlockSpec, UpgradeEnd, UserState, UserView};
 
-use crate::harness::{Outcome as _, Scene, days, flow, flow_at_levels, minutes};
+use crate::harness::{Outcome as _, Scene, days, flow, flow_at_both_levels, minutes};
 
 async fn block(at: &Scene, user: &str, reason: &str, for_days: Option<u64>) -> UserView {
     let seconds = for_days.map(|count| days(count).as_secs());
@@ -16,7 +16,7 @@ async fn has_end(at: &Scene, user: &str) -> bool {
 
 #[test]
 fn block_without_an_end_lasts_and_no_shorter_block_replaces_it() {
-    flow_at_levels(&[5], async |at| {
+    flow_at_both_levels(async |at| {
         at.user("jo").await;
         block(&at, "jo", "left the company", None).await;
         let detail = block(&at, "jo", "lost phone", Some(1)).await.state_detail.expect("a block");
@@ -49,7 +49,7 @@ fn user_is_blocked_until_the_latest_end_in_any_order() {
 
 #[test]
 fn upgrade_removes_the_former_default_end_and_keeps_chosen_ones() {
-    flow_at_levels(&[5], async |at| {
+    flow_at_both_levels(async |at| {
         for (user, length) in [("default", 90), ("deleted", 90), ("month", 30), ("year", 365)] {
             at.user(user).await;
             block(&at, user, "left the company", Some(length)).await;

@@ -2,11 +2,11 @@
 
 use watchword_api::{self as api, DryRun, GrantView, KeySpec, SettingsEdit};
 
-use crate::harness::{Outcome as _, flow, flow_at_levels, text, texts};
+use crate::harness::{Outcome as _, flow, flow_at_both_levels, text, texts};
 
 #[test]
 fn rule_or_scope_for_an_unknown_group_is_refused() {
-    flow_at_levels(&[5], async |at| {
+    flow_at_both_levels(async |at| {
         at.user("jo").in_groups(&["Admins"]).await;
         at.client("vpn").await;
         at.shop_key(&["users.see"]).await;

@@ -7,9 +7,7 @@ use watchword_api::{
 
 use super::scim::client::ScimClient;
 use super::{console, follow};
-use crate::harness::{
-    Outcome as _, Scene, assert_says, flow, flow_at_both_levels, press, text, texts,
-};
+use crate::harness::{Outcome as _, Scene, assert_says, flow, press, text, texts};
 
 async fn show(at: &Scene, name: &str) -> GroupView {
     at.perform(api::ShowGroup { name: name.to_owned() }).await.done()
@@ -35,8 +33,8 @@ fn grant(role: &str, groups: &[&str]) -> GrantView {
 }
 
 #[test]
-fn groups_are_counted_sorted_and_paged_before_and_after_an_upgrade() {
-    flow_at_both_levels(async |at| {
+fn groups_are_counted_sorted_and_paged() {
+    flow(async |at| {
         at.user("ann").in_groups(&["Staff", "board", "VPN users"]).with_hotp().await;
         at.user("bob").in_groups(&["Staff", "VPN users"]).await;
         at.user("cy").in_groups(&["Staff"]).await;
@@ -56,9 +54,7 @@ fn groups_are_counted_sorted_and_paged_before_and_after_an_upgrade() {
         assert_eq!(unknown.refused(), "group \"staff\" not found");
 
         let body = GroupSpec { name: "Interns".to_owned() };
-        let refusal = at.perform(api::AddGroup { body }).await.err().and_then(|it| it.code());
-        let expected = (!at.is_upgraded()).then_some(api::ProblemCode::UpgradeNotFinished);
-        assert_eq!(refusal, expected);
+        at.perform(api::AddGroup { body }).await.done();
     });
 }
 
@@ -214,11 +210,8 @@ fn a_local_group_takes_synced_users_and_is_linked_to_a_scim_group() {
 
 #[test]
 fn members_are_added_all_or_none() {
-    flow_at_both_levels(async |at| {
-        if at.perform(api::AddGroup { body: GroupSpec { name: "temps".to_owned() } }).await.is_err()
-        {
-            return assert!(!at.is_upgraded());
-        }
+    flow(async |at| {
+        at.perform(api::AddGroup { body: GroupSpec { name: "temps".to_owned() } }).await.done();
         at.user("ann").await;
         at.user("bob").await;
         let edit = async |body| {

@@ -8,9 +8,7 @@ use watchword_api::{
 };
 use watchword_auth::AppError;
 
-use crate::harness::{
-    Outcome as _, Pages, Scene, flow, flow_at_both_levels, flow_of_three, minutes, text,
-};
+use crate::harness::{Outcome as _, Pages, Scene, flow, flow_of_three, minutes, text};
 
 const URL: &str = "https://mfa.example.org";
 /// Long enough for the leader to look for notices and reminders.
@@ -84,7 +82,7 @@ fn every_mail_is_whole_in_each_language_and_loads_nothing() {
 
 #[test]
 fn the_texts_of_an_administrator_stay_in_the_mails() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         at.set("app.url", URL).await;
         at.set("app.invitation_message", "Please open {url} soon.").await;
         at.set("notify.change_message.it", "{change} Non sei tu? Apri {url}").await;
@@ -102,13 +100,13 @@ fn the_texts_of_an_administrator_stay_in_the_mails() {
 
 #[test]
 fn an_invitation_leads_to_the_portal_unless_that_is_a_dead_end() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let server = at.mail_server().await;
         add_reachable(&at, "jo").await;
         at.user("sam").await;
         at.edit_user("sam", |it| it.mail = text("sam@example.org")).await.done();
         let (jo, sam) = (invite(&at, "jo").await, invite(&at, "sam").await);
-        assert_eq!((jo.portal_url.is_some(), &sam.portal_url), (at.is_upgraded(), &None));
+        assert_eq!((jo.portal_url.is_some(), &sam.portal_url), (true, &None));
         for (mail, link) in server.mails().iter().zip([jo.portal_url.or(jo.url), sam.url]) {
             assert!(mail.contains(&link.expect("a link")), "{mail}");
             assert!(mail.contains("text/html") && mail.contains("Content-ID: <logo@"), "{mail}");

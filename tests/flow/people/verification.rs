@@ -8,9 +8,7 @@ use watchword_api::{
 use watchword_core::user::device::Contact;
 
 use super::{assert_says, console, follow, press};
-use crate::harness::{
-    Accepted, Outcome as _, Rejected, Scene, flow, flow_at_both_levels, flow_of_three, text,
-};
+use crate::harness::{Accepted, Outcome as _, Rejected, Scene, flow, flow_of_three, text};
 
 async fn verify(
     at: &Scene,
@@ -144,15 +142,11 @@ fn the_text_to_one_person_verifies_no_other() {
 }
 
 #[test]
-fn nothing_stands_in_for_a_callers_code_and_it_waits_for_the_upgrade() {
-    flow_at_both_levels(async |at| {
+fn nothing_stands_in_for_a_callers_code() {
+    flow(async |at| {
         let jo = at.user("jo").with_hotp().await;
         at.bypass("jo", None).await.done();
         let verified = verify(&at, "jo", &jo.wrong_passcode(0), None).await;
-        if !at.is_upgraded() {
-            assert!(verified.refused().contains("upgrade"));
-            return;
-        }
         assert_eq!(verified.done().status, ConfirmationState::Refused);
         assert!(verify(&at, "jo", " ", None).await.refused().contains("enter the passcode"));
         at.edit_user("jo", |jo| jo.enabled = Some(false)).await.done();

@@ -3,8 +3,7 @@
 use watchword_api::{self as api, MethodName, OwnApplication, SignIn};
 
 use crate::harness::{
-    Accepted, Outcome as _, Pages, Rejected, Scene, User, flow, flow_at_both_levels, flow_of_three,
-    minutes, text,
+    Accepted, Outcome as _, Pages, Rejected, Scene, User, flow, flow_of_three, minutes, text,
 };
 
 const PASSWORD: &str = "correct horse";
@@ -32,7 +31,7 @@ fn named(label: &str) -> MethodName {
 
 #[test]
 fn new_codes_count_when_they_are_kept_and_the_old_ones_until_then() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let (vpn, jo) = (at.client("vpn").await, add(&at, "jo").await);
         let old = at.add_codes("jo", 3).await;
         let secret = session(&at, "jo", jo.passcode(0)).await;
@@ -87,7 +86,7 @@ fn a_tab_that_was_left_open_does_not_void_newer_codes() {
 
 #[test]
 fn people_rename_only_their_own_methods_and_only_after_a_second_factor() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let jo = add(&at, "jo").await;
         add(&at, "mo").await;
         let secret = session(&at, "jo", jo.passcode(0)).await;
@@ -95,10 +94,7 @@ fn people_rename_only_their_own_methods_and_only_after_a_second_factor() {
         let rename =
             |id: &str, label: &str| api::RenameOwnMethod { id: id.to_owned(), body: named(label) };
         let renamed = at.perform_as(&secret, rename(&own.id, " Blue ")).await;
-        assert_eq!((own.may_rename, renamed.is_ok()), (at.is_upgraded(), at.is_upgraded()));
-        if !at.is_upgraded() {
-            return;
-        }
+        assert!(own.may_rename && renamed.is_ok());
         assert_eq!(at.view("jo").await.devices[0].label, "Blue");
         let other = at.view("mo").await.devices.remove(0).id;
         let refusal = at.perform_as(&secret, rename(&other, "Red")).await.refused();

@@ -7,9 +7,7 @@ use watchword_api::{
 };
 
 use crate::harness::passkey::{PAGE, TOUCHED, VERIFIED, sign};
-use crate::harness::{
-    Outcome as _, Scene, flow, flow_at_both_levels, flow_of_three, minutes, text,
-};
+use crate::harness::{Outcome as _, Scene, flow, flow_of_three, minutes, text};
 use crate::portal::passkey::{SYNCED, enrol, with_password};
 
 /// Flags of a synced passkey that has not verified its user. No counter tells its signatures apart.
@@ -109,7 +107,7 @@ fn a_passkey_that_has_not_verified_its_user_needs_the_password() {
 
 #[test]
 fn by_default_a_passkey_comes_first_and_the_password_follows() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         enrol(&at).await;
         let signed = touch(&at, SYNCED).await;
         let step = send_to(&at, true, &signed).await;

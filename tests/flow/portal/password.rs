@@ -8,8 +8,7 @@ use watchword_api::{
 
 use crate::harness::chap::{question, response};
 use crate::harness::{
-    Accepted, Asked, Outcome as _, Pages, Rejected, Scene, User, flow, flow_at_both_levels,
-    flow_of_three, minutes, text,
+    Accepted, Asked, Outcome as _, Pages, Rejected, Scene, User, flow, flow_of_three, minutes, text,
 };
 
 const OLD: &str = "correct horse";
@@ -242,18 +241,16 @@ fn an_open_session_allows_no_more_guesses_of_the_password_than_a_sign_in() {
 }
 
 #[test]
-fn passwords_are_changed_only_after_an_upgrade_and_if_the_settings_allow_it() {
-    flow_at_both_levels(async |at| {
+fn passwords_are_changed_only_if_the_settings_allow_it() {
+    flow(async |at| {
         let joan = at.user("joan").with_password(OLD).with_hotp().await;
         let secret = at.sign_in(sign_in(OLD, Some(joan.passcode(0)))).await;
         let account = async || at.perform_as(&secret, api::ShowAccount {}).await.done();
-        assert_eq!(account().await.password_length_min, at.is_upgraded().then_some(10));
-        if at.is_upgraded() {
-            at.set("password.self_service", "0").await;
-            assert_eq!(account().await.password_length_min, None);
-        }
+        assert_eq!(account().await.password_length_min, Some(10));
+        at.set("password.self_service", "0").await;
+        assert_eq!(account().await.password_length_min, None);
         change(&at, &secret, OLD, NEW).await.refused();
-        assert_eq!(make_temporary(&at).await.is_ok(), at.is_upgraded());
+        make_temporary(&at).await.done();
     });
 }
 

@@ -9,7 +9,7 @@ use watchword_api::{
 
 use crate::harness::{
     Accepted, Asked, Nas, ORIGIN, Outcome as _, Question, Rejected, Scene, Tab, approval,
-    assert_says, flow, flow_at_both_levels, flow_from_level, minutes, text,
+    assert_says, flow, minutes, text,
 };
 
 const PASSWORD: &str = "correct horse";
@@ -102,8 +102,8 @@ fn an_entry_for_a_web_application_takes_only_what_it_asks_for() {
 }
 
 #[test]
-fn entries_with_attributes_or_back_channel_logout_wait_for_the_upgrade() {
-    flow_from_level(3, async |at: Scene| {
+fn entries_bring_their_attributes_and_back_channel_logout() {
+    flow(async |at: Scene| {
         at.set("app.url", ORIGIN).await;
         let add = async |entry: &str, host: Option<&str>| {
             let (name, host) = (entry.to_owned(), host.map(str::to_owned));
@@ -116,12 +116,6 @@ fn entries_with_attributes_or_back_channel_logout_wait_for_the_upgrade() {
         let nextcloud = add("nextcloud", Some("cloud.example.org")).await;
         let microsoft = add("microsoft-365", None).await;
         let atlassian = add("atlassian", None).await;
-        if !at.is_upgraded() {
-            for added in [nextcloud, microsoft, atlassian] {
-                assert!(added.refused().contains("finish the upgrade"));
-            }
-            return;
-        }
         let oidc = nextcloud.done().oidc.expect("OpenID Connect");
         assert_eq!(oidc.logout_uris, ["https://cloud.example.org/"]);
         assert_eq!(
@@ -218,8 +212,8 @@ fn an_entry_sets_defaults_that_the_caller_can_change() {
 }
 
 #[test]
-fn the_secret_that_was_made_works_also_during_an_upgrade_and_beside_its_successor() {
-    flow_at_both_levels(async |at: Scene| {
+fn the_secret_that_was_made_works_also_beside_its_successor() {
+    flow(async |at: Scene| {
         let old = fortigate(&at).await;
         let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
         assert_eq!(old.login("jo", &jo.both(0)).await, Accepted);

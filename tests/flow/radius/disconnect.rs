@@ -13,7 +13,7 @@ use watchword_radius::request::Request;
 use super::eap::Wifi;
 use crate::harness::{
     Accepted, DisconnectReply, Nas, Outcome as _, Question, Rejected, Scene, days, flow,
-    flow_at_levels, flow_of_three, minutes, text, texts,
+    flow_of_three, minutes, text, texts,
 };
 
 pub(super) const PASSWORD: &str = "correct horse";
@@ -361,16 +361,13 @@ fn outer_identity_is_sent_only_if_it_names_the_authenticated_user() {
 }
 
 #[test]
-fn settings_are_checked_and_need_the_finished_upgrade() {
-    flow_at_levels(&[4], async |at| {
+fn settings_are_checked() {
+    flow(async |at| {
         at.client("vpn").await;
         let edit = async |attributes: &str| {
             at.edit_client("vpn", |it| it.disconnect = text(attributes)).await
         };
         assert!(edit("none").await.done().disconnect.is_none());
-        if !at.is_upgraded() {
-            return assert!(edit("cisco").await.refused().contains("upgrade"));
-        }
         for (attributes, error) in [
             ("juniper", "unknown"),
             ("nas-identifier", "only the gateway"),

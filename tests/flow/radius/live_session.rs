@@ -11,7 +11,8 @@ use super::disconnect::{
     INTERIM, MOMENT, PASSWORD, START, STOP, alerts, block, connect, gateway, reconnect, statuses,
 };
 use crate::harness::{
-    DisconnectReply, Nas, Outcome as _, Question, Scene, flow, flow_at_levels, minutes, text, texts,
+    DisconnectReply, Nas, Outcome as _, Question, Scene, flow, flow_at_both_levels, minutes, text,
+    texts,
 };
 
 const ACCOUNTING_ON: u32 = 7;
@@ -64,7 +65,7 @@ fn accept_asks_for_interim_updates_only_with_disconnect() {
 
 #[test]
 fn not_found_without_the_address_raises_an_alert_and_is_repeated_when_accounting_brings_it() {
-    flow_at_levels(&[5], async |at| {
+    flow_at_both_levels(async |at| {
         let vpn = gateway(&at, "fortigate", |_| {}).await;
         connect(&at, &vpn, "jo").await;
         at.disconnect_ports().answer(NOT_FOUND);
@@ -139,7 +140,7 @@ fn not_found_is_believed_only_if_accounting_does_not_say_that_the_session_is_up(
 
 #[test]
 fn accounting_follows_a_renamed_user_although_another_has_taken_her_name() {
-    flow_at_levels(&[5], async |at| {
+    flow_at_both_levels(async |at| {
         let vpn = gateway(&at, "fortigate", |_| {}).await;
         connect(&at, &vpn, "jo").await;
         at.user("mo").await;
@@ -155,7 +156,7 @@ fn accounting_follows_a_renamed_user_although_another_has_taken_her_name() {
 
 #[test]
 fn stop_of_an_earlier_session_with_the_same_id_does_not_end_the_next() {
-    flow_at_levels(&[5], async |at| {
+    flow_at_both_levels(async |at| {
         let vpn = gateway(&at, "standard", |_| {}).await;
         connect(&at, &vpn, "jo").await;
         report(&vpn, START, "jo", "jo", &[]).await;

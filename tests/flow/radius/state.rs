@@ -2,18 +2,18 @@
 
 use watchword_radius::attribute::AttributeType;
 
-use crate::harness::{Accepted, Outcome as _, Question, Rejected, approval, flow, flow_from_level};
+use crate::harness::{Accepted, Outcome as _, Question, Rejected, approval, flow};
 
 const PASSWORD: &str = "correct horse";
 
 #[test]
-fn state_is_text_once_no_older_node_can_get_it() {
-    flow_from_level(4, async |at| {
+fn state_is_text() {
+    flow(async |at| {
         let vpn = at.client("vpn").await;
         let jo = at.user("jo").with_password(PASSWORD).with_hotp().await;
         let asked = vpn.ask(&Question::login("jo", PASSWORD)).await;
         let state = asked.first(AttributeType::STATE).expect("a State");
-        assert_eq!(state.iter().all(u8::is_ascii_graphic), at.is_upgraded(), "{state:?}");
+        assert!(state.iter().all(u8::is_ascii_graphic), "{state:?}");
         // A challenge from before the upgrade can be answered after it.
         at.perform(watchword_api::FinishUpgrade { body: Default::default() }).await.done();
         assert_eq!(

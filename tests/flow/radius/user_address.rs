@@ -3,7 +3,7 @@
 use watchword_radius::attribute::AttributeType;
 
 use crate::harness::{
-    Accepted, Asked, Outcome as _, Question, Rejected, flow, flow_at_levels, text, texts,
+    Accepted, Asked, Outcome as _, Question, Rejected, flow, flow_at_both_levels, text, texts,
 };
 
 const PALO_ALTO: u32 = 25_461;
@@ -70,7 +70,7 @@ fn application_warns_if_mfa_is_remembered_by_an_address_that_never_arrives() {
 
 #[test]
 fn gateway_address_is_denied_whatever_it_reports_in_place_of_an_ip_address() {
-    flow_at_levels(&[5], async |at| {
+    flow_at_both_levels(async |at| {
         let vpn = at.client_with("vpn", |it| it.second_factor = text("none")).await;
         at.user("alice").with_password("horse").await;
         let from = async |station: &str| {

@@ -3,12 +3,12 @@
 use watchword_core::user::device::Contact;
 
 use super::front::call;
-use crate::harness::{Outcome as _, approval, flow_at_levels, text};
+use crate::harness::{Outcome as _, approval, flow, text};
 
 #[test]
 #[ignore = "slow"]
 fn a_program_that_polls_gets_the_number_and_the_approval_after_a_missed_call() {
-    flow_at_levels(&[2, 3], async |at| {
+    flow(async |at| {
         let (carrier, key) = (at.carrier().await, at.shop_key(&["logins.decide"]).await);
         at.user("jo").await;
         let app = at.app("jo").await;

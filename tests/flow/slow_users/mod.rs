@@ -15,7 +15,7 @@ use tokio::runtime::Handle;
 
 use self::front::Applications;
 use self::person::Person;
-use crate::harness::{Scene, flow_from_level};
+use crate::harness::{Scene, flow};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Front {
@@ -90,12 +90,11 @@ const SPACING: Duration = Duration::from_millis(100);
 #[test]
 #[ignore = "slow"]
 fn every_front_and_method_keeps_the_deadline_that_the_user_was_shown() {
-    flow_from_level(3, async |at| {
+    flow(async |at| {
         let (carrier, applications) = (at.carrier().await, Applications::add(&at).await);
         let mut people = Vec::new();
         for (front, methods) in TABLE {
-            // The feature level matters only to answers on the phone.
-            for &method in methods.iter().filter(|it| at.is_upgraded() || it.is_on_phone()) {
+            for &method in methods {
                 for pace in PACES {
                     people.push(Person::add(&at, people.len(), front, method, pace).await);
                 }

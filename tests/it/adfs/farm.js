@@ -32,8 +32,8 @@ class Farm {
       fs.rmSync(farm.folder, { recursive: true });
     });
     await farm.balance();
-    farm.run('client', 'add', 'adfs', 'farm', '--federation-service', farm.url, '--application', 'Example Ltd');
-    farm.run('client', 'adapter', 'farm', farm.file('adapter.zip'));
+    farm.run('application', 'add', 'adfs', 'farm', '--federation-service', farm.url, '--application', 'Example Ltd');
+    farm.run('application', 'adapter', 'farm', farm.file('adapter.zip'));
     execFileSync('python3', ['-m', 'zipfile', '--extract', farm.file('adapter.zip'), farm.file('unpacked')]);
     farm.configuration = JSON.parse(fs.readFileSync(farm.file('unpacked/watchword.json')));
     farm.key = farm.run('key', 'add', 'farm').trim();
@@ -114,7 +114,7 @@ class Farm {
   token(user, { isNew = true } = {}) {
     const key = [...crypto.randomBytes(32)].map((byte) => 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'[byte % 32]).join('');
     if (isNew) this.run('user', 'import', this.company.write('one.csv', `username\n${user}\n`));
-    this.run('device', 'add', user, 'hotp', '--key-file', this.company.write('token.key', key));
+    this.run('method', 'add', user, 'hotp', '--key-file', this.company.write('token.key', key));
     let counter = -1;
     return () => { counter += 1; return passcode(key, counter); };
   }

@@ -155,12 +155,12 @@ runSteps({
     farm.token('gil');
     farm.run('user', 'bypass', 'gil', '--reason', 'token at home');
     (await Page.open(port, 'gil')).says('Enter your code');
-    farm.run('client', 'edit', 'farm', '--after-password', 'yes');
+    farm.run('application', 'edit', 'farm', '--after-password', 'yes');
     const waved = await Page.open(port, 'gil');
     (await waved.post()).says(signedIn('gil'));
     (await waved.post()).says(ENDED);
 
-    farm.run('client', 'edit', 'farm', '--trusted-network', '127.0.0.0/8', '--trusted-network', '192.0.2.0/24');
+    farm.run('application', 'edit', 'farm', '--trusted-network', '127.0.0.0/8', '--trusted-network', '192.0.2.0/24');
     const behindProxy = await farm.server({ proxies: ['127.0.0.1'] });
     const from = (address) => ({ 'X-MS-Forwarded-Client-IP': address });
     for (const [at, headers, isTrusted] of [
@@ -170,13 +170,13 @@ runSteps({
       const end = await (await Page.open(at, 'gil', { headers })).post();
       assert.strictEqual(end.has(signedIn('gil')), isTrusted, JSON.stringify(headers));
     }
-    farm.run('client', 'edit', 'farm', '--trusted-network', '', '--after-password', 'no');
+    farm.run('application', 'edit', 'farm', '--trusted-network', '', '--after-password', 'no');
   },
 
   async 'a server that is set up wrongly lets nobody in, and logs why'(farm) {
     const answer = farm.token('hal')();
     const begun = await Page.open(farm.ports[0], 'hal');
-    farm.run('client', 'add', 'sdk', 'shop', '--first-factor', 'none');
+    farm.run('application', 'add', 'sdk', 'shop', '--first-factor', 'none');
     for (const [changes, credential, logged] of [
       [null, {}, 'names no nodes'],
       [{ nodes: ['http://127.0.0.1:1'] }, {}, 'must be written as https'],
@@ -220,7 +220,7 @@ runSteps({
     fs.writeFileSync(config, fs.readFileSync(config, 'utf8').replace('[https]\n', `[https]\nsdk_listen = "${url.slice(8)}"\n`));
     const node = spawn(farm.company.program, ['serve', '--config', config], { stdio: 'inherit' });
     farm.children.push(node);
-    await until(async () => 'the address is not listed', async () => farm.run('client', 'show', 'farm').includes(url));
+    await until(async () => 'the address is not listed', async () => farm.run('application', 'show', 'farm').includes(url));
     const token = farm.token('jo');
     const port = await farm.server({ nodes: [url] }, { thumbprint });
     const page = await until(async () => farm.events(port), async () => (await Page.open(port, 'jo')).says('Enter your code'));

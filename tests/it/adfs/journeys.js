@@ -149,9 +149,9 @@ const journeys = {
   async 'another way: a token, a text, a recovery code'(scene) {
     const { company: farm } = scene;
     const token = farm.token('carol', { isNew: false });
-    farm.run('device', 'add', 'carol', 'phone', '--number', '+442079460555');
-    farm.run('device', 'add', 'carol', 'phone', '--number', '+442079460556', '--by', 'call');
-    const [code] = farm.run('device', 'add', 'carol', 'codes').match(/\w{4}(-\w{4}){3}/);
+    farm.run('method', 'add', 'carol', 'phone', '--number', '+442079460555');
+    farm.run('method', 'add', 'carol', 'phone', '--number', '+442079460556', '--by', 'call');
+    const [code] = farm.run('method', 'add', 'carol', 'codes').match(/\w{4}(-\w{4}){3}/);
     let me = await begin(scene, 'carol');
     await press(me, 'Use another way');
     await look(me, 'ways');
@@ -198,9 +198,9 @@ const journeys = {
   async 'questions with markup'(scene) {
     const { company: farm } = scene;
     const question = '<img src="x"><b>Pet</b> %Context% & "town"?';
-    farm.run('client', 'edit', 'farm', '--second-factor', 'app,call,text,totp,hotp,recovery,questions');
+    farm.run('application', 'edit', 'farm', '--second-factor', 'app,call,text,totp,hotp,recovery,questions');
     farm.run('user', 'import', farm.company.write('one.csv', 'username\nquinn\n'));
-    farm.run('device', 'add', 'quinn', 'questions', '--answers-file', farm.company.write('answers', `${question} 1=Rex the dog\n${question} 2=Leeds town\n`));
+    farm.run('method', 'add', 'quinn', 'questions', '--answers-file', farm.company.write('answers', `${question} 1=Rex the dog\n${question} 2=Leeds town\n`));
     const me = await begin(scene, 'quinn');
     for (let asked = 0; asked < 2; asked += 1) {
       await me.see(question);
@@ -272,11 +272,11 @@ const journeys = {
     await me.press('Add application');
     await me.see('download the adapter and create an API key');
     await look(me, 'console');
-    assert.match(farm.run('client', 'show', 'head office'), /number matching +yes[^]*fs\.example\.org/);
+    assert.match(farm.run('application', 'show', 'head office'), /number matching +yes[^]*fs\.example\.org/);
     const href = await me.page.$eval('a[href$="/adapter"]', (link) => link.href);
     const cookie = (await me.page.browserContext().cookies()).map(({ name, value }) => `${name}=${value}`).join('; ');
     const zip = Buffer.from(await (await fetch(href, { headers: { cookie } })).arrayBuffer());
-    farm.run('client', 'adapter', 'head office', farm.file('head-office.zip'));
+    farm.run('application', 'adapter', 'head office', farm.file('head-office.zip'));
     assert.ok(zip.equals(fs.readFileSync(farm.file('head-office.zip'))));
     assert.ok(zip.includes('"federation_service": "fs.example.org"'));
 
@@ -285,7 +285,7 @@ const journeys = {
     await me.press('Additional authentication only');
     await me.press('Save');
     await me.see('Application saved');
-    assert.match(farm.run('client', 'show', 'head office'), /primary authentication +none[^]*password verified first +yes/);
+    assert.match(farm.run('application', 'show', 'head office'), /primary authentication +none[^]*password verified first +yes/);
   },
 
   async 'the node dies that has begun a push'(scene) {

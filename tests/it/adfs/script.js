@@ -38,7 +38,7 @@ runSteps({
     }
     const nodes = [...farm.company.said.matchAll(/apps (https:\S+)/g)].map(([, url]) => url);
     assert.deepStrictEqual(farm.configuration.nodes, nodes);
-    farm.run('client', 'adapter', 'farm', farm.file('later.zip'));
+    farm.run('application', 'adapter', 'farm', farm.file('later.zip'));
     assert.ok(!fs.readFileSync(farm.file('later.zip')).includes(farm.key));
   },
 });

@@ -93,7 +93,7 @@ $wrong = ConvertTo-SecureString wrong -AsPlainText -Force
 Test-Run @{ Action = 'Check' } '' 'error: The adapter is not installed'
 Test-Run @{ Action = 'Upgrade' } '' 'error: The adapter is not installed'
 Test-Run @{ Action = 'Install'; Key = $wrong } '' '(?s)does not know the key.*Nothing was changed'
-& $env:WATCHWORD client add adfs other --federation-service other.example.org 2>&1 | Out-Null
+& $env:WATCHWORD application add adfs other --federation-service other.example.org 2>&1 | Out-Null
 $other = & $env:WATCHWORD key add other 2>$null | ConvertTo-SecureString -AsPlainText -Force
 Test-Run @{ Action = 'Install'; Key = $other } '' '(?s)not of the same application.*Nothing was changed'
 Test-Run @{ Action = 'Install'; Proxies = 'wap1' } 'prompt' 'error: The proxy "wap1" must be written as an IP address'
@@ -125,7 +125,7 @@ Test-Run @{ Action = 'Check' } '' '(?s)failed +farm, policy: Watchword is both.*
 Test-Run @{ Action = 'Install' } '' '(?s)error: Watchword is both.*Nothing was changed'
 Test-Run @{ Action = 'Upgrade' } 'import, sync, install adfs1, install adfs2' '(?s)Watchword is both.*Done'
 $adfs.Second = @('Forms')
-& $env:WATCHWORD client edit farm --after-password yes | Out-Null
+& $env:WATCHWORD application edit farm --after-password yes | Out-Null
 Test-Run @{ Action = 'Check' } '' '(?s)a name alone can be enough.*error: The check has failed'
 Test-Run @{ Action = 'Remove' } '' 'error: Watchword is a primary authentication method'
 $adfs.Primary, $adfs.Second = @('Forms'), @('Watchword')

@@ -143,7 +143,7 @@ fn files_beside_the_one_that_is_written_stay_as_they_are() {
     });
     node.directory().write_file("backup.passphrase", PASSPHRASE);
     node.cli(&["backup", &monday, "--passphrase-file", &passphrase]).done();
-    node.cli(&["device", "export", &tokens, "--password-file", &passphrase]).done();
+    node.cli(&["method", "export", &tokens, "--password-file", &passphrase]).done();
     for file in [&monday, &tokens] {
         let beside = fs::read_to_string(format!("{file}.new"));
         assert_eq!(beside.expect("it is there"), "somebody's own", "{file}");

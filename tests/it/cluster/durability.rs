@@ -15,7 +15,7 @@ fn what_was_acknowledged_before_a_crash_is_there_after_it() {
         let name = format!("user{round}");
         let minutes = (20 + round).to_string();
         node.cli(&["user", "add", &name]).done();
-        node.cli(&["device", "add", &name, "totp"]).done();
+        node.cli(&["method", "add", &name, "totp"]).done();
         node.cli(&["settings", "set", "lockout.minutes", &minutes]).done();
         let mut nas = Nas::new(&node);
         let login = Question::login("alice", &KEY.passcode(round));

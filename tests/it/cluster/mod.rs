@@ -17,5 +17,4 @@ mod sites;
 pub(crate) mod time;
 mod upgrade;
 mod upgrade_access;
-mod upgrade_names;
 mod upgrade_witness;

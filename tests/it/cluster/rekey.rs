@@ -81,7 +81,7 @@ fn ask_for_step(node: &Node, begin: bool) -> UnixStream {
     stream.set_read_timeout(Some(DEADLINE)).expect("a timeout is set");
     let body = format!("{{\"begin\":{begin}}}");
     let request = format!(
-        "POST /v1/rekey HTTP/1.1\r\nHost: watchword\r\nConnection: close\r\n\
+        "POST /MultiFactorAuthWebServiceSdk/v1/rekey HTTP/1.1\r\nHost: watchword\r\nConnection: close\r\n\
          Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{body}",
         body.len()
     );
@@ -292,7 +292,7 @@ fn a_replacement_that_was_interrupted_is_gone_on_with_whatever_happened_meanwhil
     assert_eq!(login(&third, 0), Code::AccessAccept);
     second.cli_with(&["user", "add", "carol", "--password"], "correct horse\n").done();
     third.add_client("lan", "127.0.0.3", &[]);
-    second.cli(&["client", "edit", "wifi", "--passcode-input", "challenge"]).done();
+    second.cli(&["application", "edit", "wifi", "--passcode-input", "challenge"]).done();
     let new: KeyId = taken_from(&second).state.data_keys().current.expect("a key");
     assert_ne!(new, old);
     // A node that joins during the replacement needs both keys, and so does a backup.

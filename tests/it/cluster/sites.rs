@@ -78,7 +78,7 @@ const LOST: &str = "users may have to enter a second TOTP passcode";
 /// Makes the node `id` the deputy of Lisbon, and waits until `asked` knows that it has its lease.
 fn make_deputy(asked: &Node, id: &str) {
     asked.cli(&["members", "edit", id, "--site", "Lisbon"]).done();
-    asked.cli(&["site", "allow-alone", "Lisbon", "--hours", "8"]).done();
+    asked.cli(&["site", "enable-offline", "Lisbon", "--hours", "8"]).done();
     asked.wait_for_status("the lease", |status| status["alone"]["leases"][0]["state"] == "ready");
 }
 
@@ -131,7 +131,7 @@ fn the_commands_for_a_site_that_may_go_on_alone_say_what_they_mean() {
     assert!(
         first.cli(&["site", "list"]).done().contains("offline mode is not enabled for any site")
     );
-    let said = first.cli(&["site", "allow-alone", "Lisbon", "--hours", "8"]).done();
+    let said = first.cli(&["site", "enable-offline", "Lisbon", "--hours", "8"]).done();
     assert!(said.contains("its deputy node is lis-1") && said.contains("Trade-offs"), "{said}");
     let is = |state: &'static str| {
         move |status: &serde_json::Value| status["alone"]["leases"][0]["state"] == state

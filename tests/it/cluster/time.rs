@@ -288,7 +288,7 @@ fn the_passcode_of_another_time_is_refused() {
     let node = later(node.kill(), "+0");
     let mut nas = Nas::new(&node);
     assert_eq!(nas.login("jo", &passcode), Code::AccessReject);
-    let times = node.cli(&["attempts", "--format", "json"]).json();
+    let times = node.cli(&["sign-ins", "--format", "json"]).json();
     let times = times.as_array().expect("a list").iter().map(|attempt| attempt["time"].as_str());
     assert!(times.is_sorted());
 }

@@ -13,12 +13,7 @@ use std::thread;
 use watchword_radius::packet::Code;
 
 use crate::cluster::chaos::Client;
-use crate::cluster::history::{
-    add_and_log_in, forge, outgrow_the_log, signing, verified, wait_until_overwritten,
-    without_archive,
-};
-use crate::cluster::time::set_clock;
-use crate::harness::{DEADLINE, Directory, KEY, Node, Outcome, Question, program};
+use crate::harness::{DEADLINE, Directory, KEY, Node, Question, program};
 
 const RELEASED: &str = "WATCHWORD_RELEASED";
 /// Threads that log users in, and the number of users of each thread.
@@ -93,10 +88,10 @@ fn change(nodes: &[Node], round: usize) {
     for (end, place) in [("first", 0), ("last", nodes.len() - 1)] {
         let (name, node) = (format!("{end} {round}"), &nodes[place]);
         node.cli(&["user", "edit", "jo", "--full-name", &name]).done();
-        node.cli(&["client", "edit", "wifi", "--application", &name]).done();
+        node.cli(&["application", "edit", "wifi", "--application", &name]).done();
         node.cli(&["settings", "set", "oath.issuer", &name]).done();
         for node in nodes {
-            let client = node.cli(&["client", "show", "wifi", "--format", "json"]).json();
+            let client = node.cli(&["application", "show", "wifi", "--format", "json"]).json();
             assert_eq!(client["application"], name);
             assert_eq!(node.user("jo")["full_name"], name);
             assert_eq!(node.cli(&["settings", "get", "oath.issuer"]).done(), name);
@@ -120,10 +115,10 @@ fn wait_until_equal(nodes: &[Node]) {
 /// Changes of many kinds. Each release must record them alike, or the states differ.
 const CHANGES: &str = "
 user add NAME --group staff --mail NAME@example.org
-device add NAME totp
-device add NAME codes
-device add NAME phone --number +442079460123
-device invite NAME
+method add NAME totp
+method add NAME codes
+method add NAME phone --number +442079460123
+method invite NAME
 user pin NAME --generate
 user bypass NAME --reason lost
 user block NAME --reason lost
@@ -133,40 +128,27 @@ directory add ldap NAME --server ldaps://127.0.0.1:1 --template uid={user},dc=ex
 directory remove NAME
 provider add http NAME --url http://127.0.0.1:1/send --form to={to}&text={text}
 provider remove NAME
-client edit wifi --reply Filter-Id=NAME
+application edit wifi --reply Filter-Id=NAME
 token create
-";
-
-/// Changes that need feature level 2.
-const CHANGES_OF_LEVEL_2: &str = "
 user alias add userNUMBER NAME.alias
 settings set portal.name NAME
 role set NAME users.see
 admin add jo --role helpdesk
-client add sdk NAME
+application add sdk NAME
 user edit jo --mail NAME@example.org --request REQUEST
 ";
 
-/// Runs each line of `commands`, for records whose names end with `number`.
-fn run_each(node: &Node, commands: &str, number: usize) -> Vec<Outcome> {
-    let commands = commands.replace("NAME", "nameNUMBER").replace("NUMBER", &number.to_string());
-    let commands = commands.replace("REQUEST", &format!("{number:032}"));
-    commands.trim().lines().map(|line| node.cli(&line.split(' ').collect::<Vec<_>>())).collect()
-}
-
-/// Makes all changes that feature `level` has.
-fn change_much(node: &Node, level: u64, number: usize) {
-    run_each(node, CHANGES, number).into_iter().for_each(|outcome| drop(outcome.done()));
-    if level >= 2 {
-        let outcomes = run_each(node, CHANGES_OF_LEVEL_2, number);
-        outcomes.into_iter().for_each(|outcome| drop(outcome.done()));
+/// Makes all [`CHANGES`], for records whose names end with `number`.
+fn change_much(node: &Node, number: usize) {
+    let commands = CHANGES.replace("NAME", "nameNUMBER").replace("NUMBER", &number.to_string());
+    for line in commands.replace("REQUEST", &format!("{number:032}")).trim().lines() {
+        node.cli(&line.split(' ').collect::<Vec<_>>()).done();
     }
 }
 
-pub(super) fn feature_level(node: &Node) -> u64 {
+fn feature_level(node: &Node) -> u64 {
     let status = node.cli(&["status", "--format", "json"]).json();
-    // The first release does not show it.
-    status["feature_level"].as_u64().unwrap_or(1)
+    status["feature_level"].as_u64().expect("a level")
 }
 
 /// The program of the release, if there is one.
@@ -207,23 +189,16 @@ fn logins_go_on_while_nodes_are_upgraded_and_taken_back() {
         for (round, program) in rounds.enumerate() {
             replace(&mut nodes, round % 3, program);
             change(&nodes, round);
-            change_much(&nodes[0], level, 2 * round);
-            change_much(&nodes[2], level, 2 * round + 1);
+            change_much(&nodes[0], 2 * round);
+            change_much(&nodes[2], 2 * round + 1);
             wait_until_equal(&nodes);
             go_on(&logins);
             println!("node {} runs {}", round % 3 + 1, program.display());
         }
         assert_eq!(feature_level(&nodes[0]), level, "no node raises it by itself");
-        if level == 1 {
-            for outcome in run_each(&nodes[0], CHANGES_OF_LEVEL_2, 100) {
-                let said = outcome.refused();
-                assert!(said.contains("feature level 2 is not enabled"), "{said}");
-            }
-            assert_eq!(nodes[2].cli(&["audit", "--csv"]).done(), "");
-        }
         let upgrade = nodes[1].cli(&["upgrade", "--finish", "--format", "json"]).json();
         assert_eq!(upgrade["feature_level"], upgrade["newest"]);
-        change_much(&nodes[2], feature_level(&nodes[1]), 100);
+        change_much(&nodes[2], 100);
         let changes = nodes[0].cli(&["audit", "--csv"]).done();
         let actions = ["user.alias", "role.set", "admin.set", "user.edit"];
         assert!(actions.iter().all(|action| changes.contains(action)), "{changes}");
@@ -239,80 +214,4 @@ fn logins_go_on_while_nodes_are_upgraded_and_taken_back() {
         node.cli(&["audit", "verify"]).done();
     }
     println!("{count} logins, each passcode sent to two nodes");
-}
-
-/// Starts all nodes again, with their clocks ahead by `offset`, and makes a record of that time.
-fn restart_later(nodes: Vec<Node>, offset: &str) -> Vec<Node> {
-    let stopped: Vec<_> = nodes.into_iter().map(|node| node.stop().0).collect();
-    let start = |directory: Directory| directory.start_by(|command| set_clock(command, offset));
-    let started: Vec<_> = stopped.into_iter().map(start).collect();
-    let nodes: Vec<_> = started.into_iter().map(Node::ready).collect();
-    // A node that starts applies only the entries that it knew to be committed. The second change
-    // tells it that about the first.
-    for issuer in ["later", offset] {
-        nodes[0].cli(&["settings", "set", "oath.issuer", issuer]).done();
-    }
-    nodes
-}
-
-/// Erases a person, and waits until no node has the name in its archive.
-fn erase(nodes: &[Node], name: &str) {
-    nodes[0].cli(&["user", "delete", name, "--erase", "--yes"]).done();
-    nodes.iter().for_each(|node| wait_until_overwritten(node, name));
-}
-
-#[test]
-fn an_archive_with_erasures_is_proved_as_far_as_it_can_be_while_nodes_are_upgraded() {
-    const TOMORROW: &str = "+24h";
-    let Some(released) = released_program() else { return };
-    let nodes = Vec::from(Node::three_by(|it| signing(it).with_release(&released)));
-    // Level 1 has no archive, and from level 3 on every erasure is proved.
-    if feature_level(&nodes[0]) != 2 {
-        return println!("{} leaves no unproved erasures", released.display());
-    }
-    nodes[0].add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
-    for name in ["erased.first", "erased.mixed", "kimberly", "erased.last"] {
-        add_and_log_in(&nodes[0], name);
-    }
-    outgrow_the_log(&nodes[0], "kimberly");
-    // The release overwrites only the files of earlier days, and distrusts a leap of a whole day.
-    let mut nodes = restart_later(restart_later(nodes, "+12h"), TOMORROW);
-    erase(&nodes, "erased.first");
-    let install = |directory: Directory, program: &Path| {
-        directory.with_release(program).serve_by(|command| set_clock(command, TOMORROW))
-    };
-    let replace = |nodes: &mut Vec<Node>, place: usize, program: &Path| {
-        let (directory, _) = nodes.remove(place).stop();
-        nodes.insert(place, install(directory, program));
-    };
-    // Returns what the node says about the records that it cannot prove.
-    let unproved = |node: &Node, when: &str| {
-        let said = verified(node).done();
-        println!("{when}:\n{said}");
-        said.lines().find(|line| line.contains("cannot be verified")).map(str::to_owned)
-    };
-
-    let today = Path::new(program());
-    let fetching = install(without_archive(nodes.remove(0)), today);
-    nodes.insert(0, fetching);
-    let before = unproved(&nodes[0], "today's node has fetched the archive of the release");
-    assert!(before.is_some());
-    erase(&nodes, "erased.mixed");
-    assert_eq!(unproved(&nodes[0], "it has erased somebody in the mixed cluster"), before);
-    replace(&mut nodes, 0, &released);
-    unproved(&nodes[0], "it is taken back to the release");
-
-    (0..3).for_each(|place| replace(&mut nodes, place, today));
-    nodes[0].cli(&["upgrade", "--finish"]).done();
-    erase(&nodes, "erased.last");
-    assert_eq!(unproved(&nodes[0], "it has erased somebody after the upgrade"), before);
-    wait_until_equal(&nodes);
-    for node in &nodes {
-        verified(node).done();
-        // This record lies between erased ones. The release would not notice.
-        forge(node, "kimberly");
-        let said = verified(node).refused();
-        assert!(said.contains(".segment was modified"), "{said}");
-    }
-    println!("each node has noticed a forged record before an erased one");
 }

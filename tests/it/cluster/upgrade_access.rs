@@ -79,10 +79,10 @@ fn populate(node: &Node, certificates: &Certificates) {
     node.add_client("vpn", "127.0.0.1", &overrides);
     for (name, group) in [("wiki", "staff"), ("payroll", "finance"), ("extranet", "guests")] {
         let back = format!("https://{name}.example.org/back");
-        node.cli(&["client", "add", "oidc", name, "--redirect-uri", &back, "--group", group])
+        node.cli(&["application", "add", "oidc", name, "--redirect-uri", &back, "--group", group])
             .done();
     }
-    node.cli(&["client", "edit", "extranet", "--second-factor", "none"]).done();
+    node.cli(&["application", "edit", "extranet", "--second-factor", "none"]).done();
 }
 
 /// Each user's groups, and what the password alone leads to at each application.

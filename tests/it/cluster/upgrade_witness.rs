@@ -7,12 +7,10 @@ use std::sync::mpsc;
 use std::thread;
 
 use crate::cluster::upgrade::{
-    PASSCODES, USERS, comparing, feature_level, go_on, log_in, released_program, replace,
+    PASSCODES, USERS, comparing, go_on, log_in, released_program, replace,
 };
 use crate::harness::{Directory, KEY, Node, Witness, program};
 
-/// The first feature level with witnesses.
-const WITNESS_LEVEL: u64 = 3;
 const WORKERS: usize = 2;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,9 +72,6 @@ fn leadership_moves_in_one_term_while_nodes_are_upgraded_beside_a_witness() {
     let directory = comparing(Directory::for_peers()).with_release(&released);
     directory.cli(&["init"]).done();
     let first = directory.serve();
-    if feature_level(&first) < WITNESS_LEVEL {
-        return println!("{} has no witnesses", released.display());
-    }
     let directory = comparing(Directory::for_peers()).with_release(&released);
     let second = directory.join(&first, &first.token(&[]));
     let mut witness = Directory::for_witness().with_release(&released).join_as_witness(&first, &[]);

@@ -185,7 +185,7 @@ module.exports = {
     await go(me, 'Save', 'Application saved');
     await go(me, 'Remove svc-wiki', 'users will not be able to sign in');
     await go(me, 'Remove account', 'Service account removed');
-    const { ldap, second_factor: factors } = show(company, 'client', 'show', 'wiki');
+    const { ldap, second_factor: factors } = show(company, 'application', 'show', 'wiki');
     assert.deepEqual([ldap.lookup_accounts, ldap.require_tls, factors], [[], true, 'app']);
   },
 
@@ -195,7 +195,7 @@ module.exports = {
     await fill(me, { Name: 'windows', 'IP addresses': '192.0.2.0/24' }, 'Add application', 'the computers that use this key');
     await go(me, 'Create API key', '/privacyidea/wwk_', 'the-key-of-windows');
     await go(me, 'Back to windows', '/privacyidea/KEY', 'windows-logon');
-    const { first_factor: first, number_matching: hasNumber, rate } = show(company, 'client', 'show', 'windows');
+    const { first_factor: first, number_matching: hasNumber, rate } = show(company, 'application', 'show', 'windows');
     assert.deepEqual([first, hasNumber, rate], ['none', true, 50]);
   },
 

@@ -25,7 +25,7 @@ async function choose(me, entry, picture) {
 travel({
   async 'the owner signs in'({ me, company }) {
     const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this passcode:\s+oathtool --totp -b (\w+)/);
-    company.run('client', 'remove', 'demo', '--yes');
+    company.run('application', 'remove', 'demo', '--yes');
     company.run('user', 'import', company.write('jo.csv', `username,password,hotp_key\njo,${PASSWORD},${KEY}\n`));
     await me.open(`${company.url}/admin/`);
     await signIn(me, 'alice', password, passcode(key));

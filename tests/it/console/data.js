@@ -49,7 +49,7 @@ travel({
     await (await me.page.$('input[value=bob]')).click();
     await go(me, 'Assign token', 'Token 1001 assigned to bob');
     await go(me, 'Hardware tokens', '1002', 'tokens');
-    assert.equal(JSON.parse(company.run('device', 'find', '1001', '--format', 'json'))[0].username, 'bob');
+    assert.equal(JSON.parse(company.run('method', 'find', '1001', '--format', 'json'))[0].username, 'bob');
   },
 
   async backups({ me, company }) {

@@ -158,7 +158,7 @@ module.exports = {
 
   async 'give a token, and block'(scene) {
     const { me, company } = scene;
-    company.run('device', 'import', company.write('tokens.csv', `serial,hotp_key\n4711,${keyOf('nothing')}\n`));
+    company.run('method', 'import', company.write('tokens.csv', `serial,hotp_key\n4711,${keyOf('nothing')}\n`));
     await find(scene, 'nothing');
     await go(me, 'Assign hardware token', 'Select an unassigned token', 'give-a-token');
     await me.press('4711');

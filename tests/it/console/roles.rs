@@ -79,7 +79,7 @@ impl<'a> Desk<'a> {
 }
 
 #[test]
-fn the_manual_shows_who_may_open_which_page() {
+fn the_table_shows_who_may_open_which_page() {
     let certificates = Certificates::new();
     let node = node(&certificates, &[]);
     let desks = ROLES.map(|role| Desk::new(&node, &certificates, role, &[]));
@@ -205,7 +205,7 @@ fn a_help_desk_for_one_group_sees_finds_and_counts_nobody_else() {
     desk.send("/people/bulk", "act=unlock&name=theirs");
     assert_eq!(desk.api("/jobs", &[])["jobs"][0]["counts"]["refused"], 1);
     for name in ["ours", "theirs"] {
-        node.cli(&["device", "invite", name]).done();
+        node.cli(&["method", "invite", name]).done();
     }
     desk.send("/people/bulk", "act=end-invitation&name=ours&name=theirs");
     let jobs = desk.api("/jobs", &[]);

@@ -60,9 +60,9 @@ function atGateway({ said }, name, typed, { secret = said.match(/ auth (\w+)/)[1
 
 /** Does something while the gateway has another policy. */
 function withPolicy(company, policy, act) {
-  company.run('client', 'edit', 'demo', ...policy);
+  company.run('application', 'edit', 'demo', ...policy);
   const result = act();
-  company.run('client', 'edit', 'demo', '--first-factor', 'local', '--second-factor', 'any', '--timeout', '60s');
+  company.run('application', 'edit', 'demo', '--first-factor', 'local', '--second-factor', 'any', '--timeout', '60s');
   return result;
 }
 

@@ -97,7 +97,7 @@ impl Phone {
 }
 
 pub(crate) fn invite(node: &Node, user: &str) -> String {
-    let made = node.cli(&["device", "invite", user, "--format", "json"]).json();
+    let made = node.cli(&["method", "invite", user, "--format", "json"]).json();
     made["code"].as_str().expect("a code").to_owned()
 }
 
@@ -373,8 +373,8 @@ fn a_code_enrols_one_app_of_its_user() {
     // The command does not overwrite a key that exists already.
     let again = phone("jo.json").activate(&node, &certificates, &invite(&node, "jo")).refused();
     assert!(again.contains("already exists"), "{again}");
-    node.cli(&["device", "invite", "nobody"]).refused();
-    node.cli(&["device", "invite", "jo", "--for", "31days"]).refused();
+    node.cli(&["method", "invite", "nobody"]).refused();
+    node.cli(&["method", "invite", "jo", "--for", "31days"]).refused();
     let devices = node.user("jo")["devices"].clone();
     assert_eq!((&devices[0]["kind"], &devices[1]), (&"app".into(), &Value::Null));
 }
@@ -420,7 +420,7 @@ fn nobody_answers_for_another_user_or_with_a_key_that_was_revoked() {
         assert_eq!(run(command.args([&body.to_string(), &url]), "").json()["error"], "not_found");
     }
     let device = node.user("jo")["devices"][0]["id"].as_str().expect("an id").to_owned();
-    node.cli(&["device", "revoke", &device]).done();
+    node.cli(&["method", "revoke", &device]).done();
     assert!(jo.run(&["approve", &login]).refused().contains("the app is not registered"));
     nas.assert_silence("a login that nobody has approved");
 }
@@ -446,7 +446,7 @@ fn a_gateway_that_has_checked_the_password_sends_the_name_alone() {
     nas.send(&sent.bytes);
     phone.run(&["approve"]).done();
     assert_eq!(nas.receive(&sent).code, Code::AccessAccept);
-    node.cli(&["client", "edit", "vpn", "--first-factor", "local"]).done();
+    node.cli(&["application", "edit", "vpn", "--first-factor", "local"]).done();
     assert_eq!(nas.ask(&Question::named("jo")).code, Code::AccessReject);
     assert_eq!(node.last_reason(), "nobody can check this kind of password");
 }
@@ -456,11 +456,11 @@ fn a_tokens_passcode_is_taken_of_who_has_an_app() {
     let certificates = Certificates::new();
     let node = node(&certificates, &[]);
     let _phone = Phone::new(&node, &certificates, "jo", "phone.json");
-    node.cli(&["device", "add", "jo", "hotp", "--key", KEY.0]).done();
+    node.cli(&["method", "add", "jo", "hotp", "--key", KEY.0]).done();
     let typed = format!("{PASSWORD},{}", KEY.passcode(0));
     let mut nas = Nas::new(&node);
     assert_eq!(nas.login("jo", &typed), Code::AccessAccept);
-    node.cli(&["client", "edit", "vpn", "--number-matching", "yes"]).done();
+    node.cli(&["application", "edit", "vpn", "--number-matching", "yes"]).done();
     let shown = nas.ask(&Question::login("jo", PASSWORD));
     let answer = Question::login("jo", &KEY.passcode(1)).answering(&shown);
     assert_eq!(code_of(&mut nas, &answer), Code::AccessAccept, "in place of the number");
@@ -479,7 +479,7 @@ fn a_login_by_mschapv2_is_approved_in_the_app() {
     assert_eq!(answer.code, Code::AccessAccept);
     assert!(value(&said_here(&answer, &sent), MS_CHAP2_SUCCESS).is_some(), "{answer:?}");
     // The server's proof for the device must survive until the login continues.
-    node.cli(&["client", "edit", "vpn", "--number-matching", "yes"]).done();
+    node.cli(&["application", "edit", "vpn", "--number-matching", "yes"]).done();
     let challenge = nas.ask(&question("jo", &response("jo", PASSWORD)));
     phone.run(&["approve", "--number", &challenge.number().to_string()]).done();
     let sent = nas.sealed(&Question::login("jo", "").answering(&challenge));

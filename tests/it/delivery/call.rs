@@ -31,7 +31,7 @@ fn populate(node: &Node, exchange: &str, extension: &str) {
 }
 
 fn add_phone(node: &Node, number: &str, extension: &str) {
-    let add = ["device", "add", "jo", "phone", "--number", number, "--by", "call"];
+    let add = ["method", "add", "jo", "phone", "--number", number, "--by", "call"];
     node.cli(&[&add[..], &["--extension", extension]].concat()).done();
 }
 

@@ -94,16 +94,16 @@ fn a_user_is_invited_by_mail_and_administrators_hear_of_frauds() {
             .contains("not a valid email address")
     );
 
-    let invite = ["device", "invite", "jo", "--mail", "--format", "json"];
+    let invite = ["method", "invite", "jo", "--mail", "--format", "json"];
     assert!(node.cli(&invite).refused().contains("the user has no email address"));
     node.cli(&["user", "edit", "jo", "--mail", "jo@example.org"]).done();
     node.cli(&["settings", "set", "app.url", &address(&node)]).done();
     let invited = node.cli(&invite).json();
     let code = invited["code"].as_str().expect("a code");
     assert!(invited["url"].as_str().expect("a link").ends_with(code));
-    let printed = node.cli(&["device", "invite", "jo"]).done();
+    let printed = node.cli(&["method", "invite", "jo"]).done();
     assert!(printed.contains("/MultiFactorAuthMobile/#") && printed.contains('█'), "{printed}");
-    assert!(node.cli(&["device", "invite", "--help"]).done().contains("[default: 10m"));
+    assert!(node.cli(&["method", "invite", "--help"]).done().contains("[default: 10m"));
     mailbox.line("To: jo@example.org");
     mailbox.line(invited["portal_url"].as_str().expect("a link to the portal"));
     let line = mailbox.line("the code work until ");
@@ -114,10 +114,10 @@ fn a_user_is_invited_by_mail_and_administrators_hear_of_frauds() {
     node.cli(&invite).done();
     mailbox.line("To: jo@xn--mller-kva.example");
     assert!(node.user("jo")["invited_until"].is_string());
-    node.cli(&["device", "invite", "jo", "--withdraw"]).done();
+    node.cli(&["method", "invite", "jo", "--withdraw"]).done();
     assert!(node.user("jo")["invited_until"].is_null());
     assert!(
-        node.cli(&["device", "invite", "jo", "--withdraw"])
+        node.cli(&["method", "invite", "jo", "--withdraw"])
             .refused()
             .contains("or already been used")
     );
@@ -143,7 +143,7 @@ fn an_invitation_that_nobody_can_mail_is_printed_and_good() {
     drop(mailbox);
     node.cli(&["user", "edit", "jo", "--mail", "jo@example.org"]).done();
     node.cli(&["settings", "set", "app.url", &address(&node)]).done();
-    let invited = node.cli(&["device", "invite", "jo", "--mail", "--format", "json"]);
+    let invited = node.cli(&["method", "invite", "jo", "--mail", "--format", "json"]);
     assert_eq!(invited.status, Some(1), "{invited}");
     assert!(invited.stderr.contains("give the activation code to jo manually"), "{invited}");
     let invitation: Value = serde_json::from_str(&invited.stdout).expect("JSON");

@@ -153,7 +153,7 @@ fn whoever_is_asked_is_let_in_though_the_client_is_edited() {
         let sent = nas.sealed(&Question::login("jo", PASSWORD));
         nas.send(&sent.bytes);
         assert_eq!(phone.logins(&node, "30s").len(), 1);
-        node.cli(&[&["client", "edit", "vpn"], edit].concat()).done();
+        node.cli(&[&["application", "edit", "vpn"], edit].concat()).done();
         phone.say(&node, &["approve", "--wait", "0s"]);
         let expected = if is_over { Code::AccessReject } else { Code::AccessAccept };
         assert_eq!(nas.receive(&sent).code, expected, "{edit:?}: {}", node.last_reason());
@@ -177,7 +177,7 @@ fn a_wrong_password_is_tried_once_whatever_is_edited() {
         let mut nas = Nas::new(&node);
         let sent = nas.sealed(&Question::login("alice", &format!("wrong password {round}")));
         let application = format!("round {round}");
-        let edit = node.spawn(&["client", "edit", "vpn", "--application", &application]);
+        let edit = node.spawn(&["application", "edit", "vpn", "--application", &application]);
         nas.send(&sent.bytes);
         assert_eq!(nas.receive(&sent).code, Code::AccessReject);
         drop(edit);

@@ -129,7 +129,7 @@ fn the_app_in_firefox_is_woken_and_approves() {
     let node = node(&certificates, &["--number-matching", "yes"]);
     add_provider(&node, browser.service, &[]);
     node.cli(&["settings", "set", "app.url", &address(&node)]).done();
-    let invited = node.cli(&["device", "invite", "jo", "--format", "json"]).json();
+    let invited = node.cli(&["method", "invite", "jo", "--format", "json"]).json();
     browser.does(&format!("open {}", invited["url"].as_str().expect("a link")));
     browser.does("see Set up this phone");
     browser.does("twice Activate");
@@ -177,7 +177,7 @@ fn the_app_goes_on_with_a_renamed_user_and_by_a_new_invitation() {
     node.cli(&["settings", "set", "app.url", &address(&node)]).done();
     let page = format!("open {}/MultiFactorAuthMobile/", address(&node));
     let link = |user: &str| {
-        let invited = node.cli(&["device", "invite", user, "--format", "json"]).json();
+        let invited = node.cli(&["method", "invite", user, "--format", "json"]).json();
         format!("open {}", invited["url"].as_str().expect("a link"))
     };
     // The page is open already when the user opens the link.
@@ -190,7 +190,7 @@ fn the_app_goes_on_with_a_renamed_user_and_by_a_new_invitation() {
     browser.does(&page);
     browser.does("see joan");
     let device = node.user("joan")["devices"][0]["id"].as_str().expect("an id").to_owned();
-    node.cli(&["device", "revoke", &device]).done();
+    node.cli(&["method", "revoke", &device]).done();
     browser.does(&page);
     browser.does("see This phone was removed");
     browser.does(&link("joan"));

@@ -63,7 +63,7 @@ fn add_smsc(node: &Node, smsc: &Smsc, hosts: &[&str]) {
 fn texts_go_through_whichever_host_is_attached() {
     let (certificates, smsc) = (Certificates::new(), Smsc::start());
     let node = node(&certificates, &[]);
-    node.cli(&["device", "add", "jo", "phone", "--number", NUMBER]).done();
+    node.cli(&["method", "add", "jo", "phone", "--number", NUMBER]).done();
     let (one, first) = host(&node, &certificates, "one");
     node.process().wait_for_error("that it is nobody's", |line| {
         (line.contains("no provider uses the delivery host") && line.contains(&first)).then_some(())
@@ -125,7 +125,7 @@ fn a_host_keeps_nothing_on_a_disk() {
     add_smsc(&node, &smsc, &[&digest]);
     add_provider(&node, service.address, &["--through", &digest]);
     attached(&node, &digest);
-    node.cli(&["device", "add", "jo", "phone", "--number", NUMBER]).done();
+    node.cli(&["method", "add", "jo", "phone", "--number", NUMBER]).done();
     let mut nas = Nas::new(&node);
     let challenge = nas.ask(&Question::login("jo", PASSWORD));
     let answer = Question::login("jo", &passcode(&smsc, 0)).answering(&challenge);
@@ -139,7 +139,7 @@ fn a_host_keeps_nothing_on_a_disk() {
     assert_eq!(nas.receive(&sent).code, Code::AccessAccept);
     // A user's answer to a text comes back through the host.
     let number = ["--number", "+49 30 22730001", "--by", "reply"];
-    node.cli(&[&["device", "add", "mo", "phone"], &number[..]].concat()).done();
+    node.cli(&[&["method", "add", "mo", "phone"], &number[..]].concat()).done();
     let sent = nas.sealed(&Question::login("mo", PASSWORD));
     nas.send(&sent.bytes);
     let right = passcode(&smsc, 1);
@@ -163,7 +163,7 @@ fn a_call_is_made_by_a_host() {
 fn call() {
     let certificates = Certificates::new();
     let node = node(&certificates, &[]);
-    node.cli(&["device", "add", "jo", "phone", "--number", NUMBER, "--by", "call"]).done();
+    node.cli(&["method", "add", "jo", "phone", "--number", NUMBER, "--by", "call"]).done();
     let (_host, digest) = host(&node, &certificates, "host");
     let mut nas = Nas::new(&node);
     for (manner, code) in [
@@ -192,7 +192,7 @@ fn last_call() {
     let certificates = Certificates::new();
     let phone = Baresip::start("+493022730000");
     let node = node(&certificates, &[]);
-    node.cli(&["device", "add", "jo", "phone", "--number", NUMBER, "--by", "call"]).done();
+    node.cli(&["method", "add", "jo", "phone", "--number", NUMBER, "--by", "call"]).done();
     let (host, digest) = host(&node, &certificates, "host");
     let address = phone.address.to_string();
     let add = ["provider", "add", "sip", "pbx", "--address", &address, "--sender", "4711"];

@@ -18,7 +18,7 @@ const NUMBER: &str = "+49 30 22730000";
 fn populate(node: &Node) {
     node.add_client("vpn", "127.0.0.1", &["--timeout", "30s", "--application", "the VPN"]);
     node.import(&format!("username,password\njo,{PASSWORD}\n"));
-    node.cli(&["device", "add", "jo", "phone", "--number", NUMBER]).done();
+    node.cli(&["method", "add", "jo", "phone", "--number", NUMBER]).done();
 }
 
 /// Adds a provider with the account that both peers know.
@@ -103,14 +103,14 @@ fn a_node_that_has_missed_the_text_asks_for_it_all_the_same() {
     let names: Vec<_> = (0..4).map(|number| format!("user{number}")).collect();
     for name in &names {
         leader.import(&format!("username,password\n{name},{PASSWORD}\n"));
-        leader.cli(&["device", "add", name, "totp"]).done();
+        leader.cli(&["method", "add", name, "totp"]).done();
     }
     third.wait_for_status("all users", |status| status["users"] == 5);
     third.process().signal("STOP");
     let (mut nas, copy) = (Nas::new(&leader), Nas::new(&third));
     let mut asked = Vec::new();
     for name in &names {
-        leader.cli(&["device", "add", name, "phone", "--number", NUMBER]).done();
+        leader.cli(&["method", "add", name, "phone", "--number", NUMBER]).done();
         let sent = nas.sealed(&Question::login(name, PASSWORD));
         nas.send(&sent.bytes);
         asked.push((nas.receive(&sent).prompt(), sent));
@@ -147,24 +147,24 @@ fn users_without_a_wish_are_asked_in_the_order_of_the_settings() {
     let node = Node::start();
     populate(&node);
     add_smsc(&node, &smsc);
-    node.cli(&["device", "add", "jo", "totp"]).done();
+    node.cli(&["method", "add", "jo", "totp"]).done();
     let mut nas = Nas::new(&node);
     let mut asked = || nas.ask(&Question::login("jo", PASSWORD)).prompt();
     assert!(asked().starts_with("Enter the passcode that was sent to "));
     node.cli(&["settings", "set", "method.order", "passcode,text"]).done();
     assert_eq!(asked(), "Enter your passcode: ");
-    node.cli(&["client", "edit", "vpn", "--second-factor", "text,totp"]).done();
+    node.cli(&["application", "edit", "vpn", "--second-factor", "text,totp"]).done();
     assert!(asked().starts_with("Enter the passcode that was sent to "), "the client's order");
-    node.cli(&["client", "edit", "vpn", "--second-factor", "totp,text"]).done();
+    node.cli(&["application", "edit", "vpn", "--second-factor", "totp,text"]).done();
     assert_eq!(asked(), "Enter your passcode: ");
     node.cli(&["user", "edit", "jo", "--method", "text"]).done();
     assert!(asked().starts_with("Enter the passcode that was sent to "));
     node.import(&format!("username,password,groups\nmo,{PASSWORD},guests\n"));
-    node.cli(&["device", "add", "mo", "phone", "--number", "+49 30 22730001"]).done();
-    node.cli(&["device", "add", "mo", "totp"]).done();
+    node.cli(&["method", "add", "mo", "phone", "--number", "+49 30 22730001"]).done();
+    node.cli(&["method", "add", "mo", "totp"]).done();
     let mut asked = || nas.ask(&Question::login("mo", PASSWORD)).prompt();
     assert_eq!(asked(), "Enter your passcode: ");
-    node.cli(&["client", "edit", "vpn", "--second-factor-of", "guests: text,totp"]).done();
+    node.cli(&["application", "edit", "vpn", "--second-factor-of", "guests: text,totp"]).done();
     assert!(asked().starts_with("Enter the passcode that was sent to "), "the group's order");
     let unknown = node.cli(&["settings", "set", "method.order", "pigeon"]).refused();
     assert!(unknown.contains("app, call, text, passcode"), "{unknown}");
@@ -176,7 +176,7 @@ fn users_say_how_they_want_to_be_asked() {
     let node = Node::start();
     populate(&node);
     add_smsc(&node, &smsc);
-    node.cli(&["device", "add", "jo", "totp"]).done();
+    node.cli(&["method", "add", "jo", "totp"]).done();
     node.cli(&["settings", "set", "method.order", "passcode"]).done();
     let mut nas = Nas::new(&node);
     let texted = "Enter the passcode that was sent to …00: ";
@@ -198,7 +198,7 @@ fn users_say_how_they_want_to_be_asked() {
     // node ignores the wish for a call.
     let call = Question::login("jo", &format!("{PASSWORD},call"));
     assert_eq!(nas.ask(&call).prompt(), "Enter your passcode: ");
-    node.cli(&["device", "add", "jo", "phone", "--number", NUMBER, "--by", "call"]).done();
+    node.cli(&["method", "add", "jo", "phone", "--number", NUMBER, "--by", "call"]).done();
     assert_eq!(nas.ask(&call).prompt(), "Enter your passcode: ");
     assert_eq!(smsc.texts().len(), 2);
 }
@@ -209,7 +209,7 @@ fn a_text_lasts_as_long_as_the_settings_say_and_a_token_will_do_as_well() {
     let node = Node::start();
     populate(&node);
     add_smsc(&node, &smsc);
-    node.cli(&["device", "add", "jo", "hotp", "--key", KEY.0]).done();
+    node.cli(&["method", "add", "jo", "hotp", "--key", KEY.0]).done();
     node.cli(&["settings", "set", "text.seconds", "30"]).done();
     let mut nas = Nas::new(&node);
     let challenge = nas.ask(&Question::login("jo", PASSWORD));
@@ -246,7 +246,7 @@ fn a_login_is_approved_by_answering_the_text() {
     let node = &nodes[0];
     node.add_client("vpn", "127.0.0.1", &["--timeout", "30s"]);
     node.import(&format!("username,password\njo,{PASSWORD}\n"));
-    node.cli(&["device", "add", "jo", "phone", "--number", NUMBER, "--by", "reply"]).done();
+    node.cli(&["method", "add", "jo", "phone", "--number", NUMBER, "--by", "reply"]).done();
     add_smsc(node, &smsc);
     let mut nas = Nas::new(node);
     let sent = nas.sealed(&Question::login("jo", PASSWORD));
@@ -282,7 +282,7 @@ fn a_text_is_heard_though_whoever_has_asked_for_it_is_gone() {
     let nodes = Node::three();
     nodes[0].add_client("vpn", "127.0.0.1", &["--timeout", "30s"]);
     nodes[0].import(&format!("username,password\njo,{PASSWORD}\n"));
-    nodes[0].cli(&["device", "add", "jo", "phone", "--number", NUMBER, "--by", "reply"]).done();
+    nodes[0].cli(&["method", "add", "jo", "phone", "--number", NUMBER, "--by", "reply"]).done();
     add_smsc(&nodes[0], &smsc);
     let (leader, [second, _third]) = crate::cluster::faults::by_role(nodes);
     let mut nas = Nas::new(&leader);
@@ -380,7 +380,7 @@ fn a_text_that_a_provider_brings_twice_counts_once() {
     let node = Node::start();
     node.add_client("vpn", "127.0.0.1", &["--timeout", "30s"]);
     node.import(&format!("username,password\njo,{PASSWORD}\n"));
-    node.cli(&["device", "add", "jo", "phone", "--number", NUMBER, "--by", "reply"]).done();
+    node.cli(&["method", "add", "jo", "phone", "--number", NUMBER, "--by", "reply"]).done();
     add_smsc(&node, &smsc);
     let mut nas = Nas::new(&node);
     let sent = [0, 1].map(|number| {
@@ -446,9 +446,9 @@ fn where_there_is_no_provider_the_record_says_so() {
     let mut nas = Nas::new(&node);
     assert_eq!(nas.login("jo", PASSWORD), Code::AccessReject);
     assert_eq!(node.last_reason(), "the user's phone could not be texted or called");
-    node.cli(&["client", "edit", "vpn", "--exempt", "undelivered"]).done();
+    node.cli(&["application", "edit", "vpn", "--exempt", "undelivered"]).done();
     assert_eq!(nas.login("jo", PASSWORD), Code::AccessAccept);
-    node.cli(&["device", "add", "jo", "totp"]).done();
+    node.cli(&["method", "add", "jo", "totp"]).done();
     assert_eq!(nas.login("jo", PASSWORD), Code::AccessChallenge);
 }
 
@@ -484,7 +484,7 @@ fn the_next_way_is_taken_though_nothing_can_be_decided_for_a_while() {
     let certificates = Certificates::new();
     let nodes = app::nodes(&certificates, &["--second-factor", "text,app"]);
     let (leader, others) = crate::cluster::faults::by_role(nodes);
-    leader.cli(&["device", "add", "jo", "phone", "--number", NUMBER]).done();
+    leader.cli(&["method", "add", "jo", "phone", "--number", NUMBER]).done();
     let app = app::Phone::new(&leader, &certificates, "jo", "phone.json");
     let gateway = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     let url = format!("http://{}/{{to}}/{{text}}", gateway.local_addr().expect("an address"));
@@ -533,7 +533,7 @@ fn an_administrator_says_what_a_gateway_answers_when_it_has_taken_a_text() {
     let node = Node::start();
     let gateway = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     let url = format!("http://{}/{{to}}/{{text}}", gateway.local_addr().expect("an address"));
-    add_provider(&node, &["http", "gateway", "--url", &url, "--taken", "\"code\": 0"]);
+    add_provider(&node, &["http", "gateway", "--url", &url, "--success-text", "\"code\": 0"]);
     for (said, told) in [
         (r#"{"code":0}"#, "the provider accepted the SMS"),
         (r#"{"code":7}"#, r#"the provider rejected the request: {"code":7}"#),
@@ -557,7 +557,7 @@ fn a_text_that_the_centre_refuses_goes_to_the_next_phone() {
     node.add_client("vpn", "127.0.0.1", &["--timeout", "30s"]);
     node.import(&format!("username,password\njo,{PASSWORD}\n"));
     for number in ["+49 30 22730099", NUMBER] {
-        node.cli(&["device", "add", "jo", "phone", "--number", number]).done();
+        node.cli(&["method", "add", "jo", "phone", "--number", number]).done();
     }
     add_smsc(&node, &smsc);
     let mut nas = Nas::new(&node);
@@ -574,7 +574,7 @@ fn whoever_cannot_be_called_is_texted_once() {
     let [first, second, _] = &nodes;
     populate(first);
     add_smsc(first, &smsc);
-    first.cli(&["device", "add", "jo", "phone", "--number", NUMBER, "--by", "call"]).done();
+    first.cli(&["method", "add", "jo", "phone", "--number", NUMBER, "--by", "call"]).done();
     let nobody = free_port().to_string();
     first.cli(&["provider", "add", "sip", "gone", "--address", &nobody, "--timeout", "1s"]).done();
     let mut nas = Nas::new(first);
@@ -593,7 +593,7 @@ fn whoever_cannot_be_called_is_texted_once() {
 fn a_token_is_asked_for_when_no_text_can_be_sent() {
     let node = Node::start();
     populate(&node);
-    node.cli(&["device", "add", "jo", "hotp", "--key", KEY.0]).done();
+    node.cli(&["method", "add", "jo", "hotp", "--key", KEY.0]).done();
     let nobody = free_port().to_string();
     add_provider(&node, &["smpp", "gone", "--address", &nobody, "--timeout", "1s"]);
     let mut nas = Nas::new(&node);
@@ -611,7 +611,7 @@ fn kannel_says_that_a_text_did_not_arrive() {
     let smsc = Smsc::start();
     let kannel = Kannel::start(&smsc);
     let node = app::node(&certificates, &[]);
-    node.cli(&["device", "add", "jo", "phone", "--number", "+49 30 22730098", "--by", "reply"])
+    node.cli(&["method", "add", "jo", "phone", "--number", "+49 30 22730098", "--by", "reply"])
         .done();
     node.cli(&["settings", "set", "app.url", &app::address(&node)]).done();
     node.cli(&["settings", "set", "app.seconds", "10"]).done();

@@ -8,7 +8,7 @@ use crate::delivery::app::{address, node};
 use crate::harness::{Certificates, Nas, Node, PASSWORD, VoiceService, run, silence};
 
 fn add_provider(node: &Node, service: &VoiceService) {
-    node.cli(&["device", "add", "jo", "phone", "--number", "+49 30 22730000", "--by", "call"])
+    node.cli(&["method", "add", "jo", "phone", "--number", "+49 30 22730000", "--by", "call"])
         .done();
     node.cli(&["settings", "set", "app.url", &address(node)]).done();
     let secret = node.directory().write_file("provider.secret", "secret").display().to_string();
@@ -81,7 +81,7 @@ fn the_next_phone_is_called_by_way_of_the_provider_too() {
     let mut service = VoiceService::start(&certificates);
     let node = node(&certificates, &[]);
     add_provider(&node, &service);
-    let add = ["device", "add", "jo", "phone", "--by", "call", "--number", "+49 30 22730001"];
+    let add = ["method", "add", "jo", "phone", "--by", "call", "--number", "+49 30 22730001"];
     node.cli(&[&add[..], &["--extension", ",12"]].concat()).done();
     service.will("busy");
     service.will("#");
@@ -130,7 +130,7 @@ fn a_text_is_answered_by_way_of_the_provider() {
     let certificates = Certificates::new();
     let mut service = VoiceService::start(&certificates);
     let node = node(&certificates, &[]);
-    node.cli(&["device", "add", "jo", "phone", "--number", "+49 30 22730000", "--by", "reply"])
+    node.cli(&["method", "add", "jo", "phone", "--number", "+49 30 22730000", "--by", "reply"])
         .done();
     node.cli(&["settings", "set", "app.url", &address(&node)]).done();
     let secret = node.directory().write_file("provider.secret", "secret").display().to_string();

@@ -97,7 +97,7 @@ fn by_another_name(samba: &Samba, certificates: &Certificates) {
     let template = ["--template", "{user}@lab.test", "--ca-file", &certificates.authority()];
     let server = ["ldap", "corp", "--server", "ldaps://127.0.0.1"];
     let node = node(&["alice"], &[&server[..], &template].concat());
-    node.cli(&["client", "edit", "vpn", "--require-user-match", "no"]).done();
+    node.cli(&["application", "edit", "vpn", "--require-user-match", "no"]).done();
     let mut nas = Nas::new(&node);
     let asked = nas.login("alice.liddell", &Samba::password("alice"));
     assert_eq!(asked, Code::AccessChallenge, "{:?}", node.attempts());
@@ -205,7 +205,7 @@ fn only_windows_gets_a_password_that_it_can_renew(samba: &Samba, certificates: &
     let add = ["directory", "add", "ldap", "corp", "--server", "ldaps://127.0.0.1"];
     let bind = ["--ca-file", &authority, "--template", "{user}@lab.test"];
     node.cli(&[&add[..], &bind].concat()).done();
-    let add = ["client", "add", "privacyidea", "windows", "--address", "127.0.0.1"];
+    let add = ["application", "add", "privacyidea", "windows", "--address", "127.0.0.1"];
     node.cli(&[&add[..], &["--first-factor", "corp"]].concat()).done();
     let key = node.cli(&["key", "add", "windows", "--format", "json"]).json();
     let (address, key) = (node.https.expect("a port"), key["secret"].as_str().expect("a key"));
@@ -364,7 +364,7 @@ fn by_winbind_with_a_upn() {
     let by_upn = ["directory", "add", "ldap", "upn", "--server", "ldaps://127.0.0.1"];
     let template = ["--template", "{user}@example.com", "--ca-file", &certificates.authority()];
     node.cli(&[&by_upn[..], &template].concat()).done();
-    node.cli(&["client", "edit", "wifi", "--first-factor", "upn"]).done();
+    node.cli(&["application", "edit", "wifi", "--first-factor", "upn"]).done();
     assert_eq!(nas.login(UPN, &Samba::password("pberg")), Code::AccessAccept);
 }
 

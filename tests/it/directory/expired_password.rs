@@ -34,7 +34,7 @@ impl<'a> Portal<'a> {
         let secret = node.directory().write_file("reader", account_password).display().to_string();
         let add = ["directory", "add", "ldap", "corp", "--account-password-file", &secret];
         node.cli(&[&add[..], directory].concat()).done();
-        node.cli(&["client", "edit", "portal", "--first-factor", "corp"]).done();
+        node.cli(&["application", "edit", "portal", "--first-factor", "corp"]).done();
         node.add_client("vpn", "127.0.0.1", &["--first-factor", "corp"]);
         Self { node, certificates }
     }

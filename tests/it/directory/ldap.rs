@@ -303,15 +303,15 @@ fn a_directory_is_added_tested_listed_changed_and_removed() {
     node.cli(&["directory", "edit", "ldap", "corp", "--rename", "people", "--timeout", "5s"])
         .done();
     assert_eq!((&listed()["name"], &listed()["timeout_ms"]), (&json!("people"), &json!(5_000)));
-    let client = node.cli(&["client", "list", "--format", "json"]).json();
+    let client = node.cli(&["application", "list", "--format", "json"]).json();
     assert_eq!(client[0]["first_factor"], "people");
     assert_eq!(Nas::new(&node).login("alice", &typed("alice", 0)), Code::AccessAccept);
 
     node.cli(&["directory", "remove", "people"]).refused();
-    node.cli(&["client", "edit", "vpn", "--first-factor", "local,people"]).done();
+    node.cli(&["application", "edit", "vpn", "--first-factor", "local,people"]).done();
     node.cli(&["directory", "remove", "people"]).refused();
-    node.cli(&["client", "edit", "vpn", "--first-factor", "nobody"]).refused();
-    node.cli(&["client", "edit", "vpn", "--first-factor", "local"]).done();
+    node.cli(&["application", "edit", "vpn", "--first-factor", "nobody"]).refused();
+    node.cli(&["application", "edit", "vpn", "--first-factor", "local"]).done();
     assert_eq!(node.cli(&["directory", "remove", "people"]).done(), "directory people removed");
     for arguments in [
         &["--server", "http://a", "--template", "{user}"][..],
@@ -346,7 +346,7 @@ fn check_compares_when_the_directory_locks_accounts_with_when_watchword_does() {
     assert_eq!(warnings(), [""; 0]);
     // There are warnings about clients, too.
     node.cli(&["settings", "set", "app.url", "https://mfa.example.org"]).done();
-    let added = node.cli(&["client", "edit", "vpn", "--timeout", "20s"]);
+    let added = node.cli(&["application", "edit", "vpn", "--timeout", "20s"]);
     assert!(added.stderr.contains("warning: application vpn times out after 20 s"), "{added}");
     assert!(warnings().concat().contains("--timeout 70s"));
     added.done();
@@ -360,7 +360,7 @@ fn the_console_asks_only_a_directory_that_knows_an_owner() {
     node.import(&format!("username,password,hotp_key\nann,correct horse,{}\n", KEY.of("ann").0));
     node.cli(&["admin", "add", "ann", "--role", "owner"]).done();
     ask_by_search(&node, &["--server", &slapd.ldaps], &certificates);
-    let switch = ["client", "edit", "console", "--first-factor", "corp"];
+    let switch = ["application", "edit", "console", "--first-factor", "corp"];
     let refused = node.cli(&switch).refused();
     assert!(refused.contains("ann was not found in any directory"), "{refused}");
     node.cli(&["admin", "add", "alice", "--role", "owner"]).done();

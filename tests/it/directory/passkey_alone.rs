@@ -22,9 +22,9 @@ impl Portal {
         let search = ["--base", PEOPLE, "--filter", "(uid={user})", "--ca-file", &authority];
         let account = ["--account", READER.0, "--account-password-file", &secret];
         node.cli(&[&add[..], &search, &account].concat()).done();
-        let policy = ["--first-factor", "corp", "--passkey-alone", "yes"];
-        node.cli(&[&["client", "edit", "portal"][..], &policy].concat()).done();
-        node.cli(&["client", "edit", "portal", "--exempt", "unenrolled:9999-12-31"]).done();
+        let policy = ["--first-factor", "corp", "--passwordless", "yes"];
+        node.cli(&[&["application", "edit", "portal"][..], &policy].concat()).done();
+        node.cli(&["application", "edit", "portal", "--exempt", "unenrolled:9999-12-31"]).done();
         node.cli(&["settings", "set", "app.url", PAGE]).done();
         node.cli(&["user", "add", "alice"]).done();
         Self { node, authority }
@@ -107,7 +107,7 @@ fn a_password_that_must_be_changed_stops_a_remembered_browser_but_no_passkey() {
     let access = "access to attrs=userPassword by self write by anonymous auth by * none\n";
     let slapd = Slapd::load(&certificates, access, &entries);
     let portal = Portal::start(&certificates, &slapd);
-    portal.node.cli(&["client", "edit", "portal", "--remember-browser", "30d"]).done();
+    portal.node.cli(&["application", "edit", "portal", "--remember-browser", "30d"]).done();
     let alice = portal.enrol();
     portal.node.cli_with(&["user", "pin", "alice"], "8302\n").done();
     slapd.admin.modify(&format!("uid=alice,{PEOPLE}"), "add", "pwdReset", "TRUE");

@@ -142,7 +142,7 @@ fn chap_and_ms_chap_are_checked_by_the_target_and_the_passcode_is_asked_for() {
         assert_eq!(node.last_reason(), "wrong password", "{kind}");
     }
     // Watchword has only a hash of the password, so it cannot check these.
-    node.cli(&["client", "edit", "vpn", "--first-factor", "local"]).done();
+    node.cli(&["application", "edit", "vpn", "--first-factor", "local"]).done();
     let reject = login("CHAP-Password", &password);
     assert!(reject.stdout.contains("Access-Reject"), "{reject}");
     assert_eq!(node.last_reason(), "nobody can check this kind of password");
@@ -354,7 +354,7 @@ fn an_accept_for_somebody_else_is_none() {
     }
     // Alice must show her passcode even under a name that nobody has, because the directory says
     // who it is.
-    node.cli(&["client", "edit", "vpn", "--require-user-match", "no"]).done();
+    node.cli(&["application", "edit", "vpn", "--require-user-match", "no"]).done();
     assert_eq!(Nas::new(&node).login("x1", "her password"), Code::AccessChallenge);
     let other = liar(name_of("mallory"));
     node.cli(&[&edit[..], &["--server", &other]].concat()).done();
@@ -368,7 +368,7 @@ fn a_request_that_comes_back_is_not_sent_on_again() {
     ask_target(&node, &[&node.radius.to_string()], &[]);
     // The node is its own client, with the secret that it uses as a client.
     let secret = node.directory().path("far.secret").display().to_string();
-    node.cli(&["client", "edit", "vpn", "--secret-file", &secret]).done();
+    node.cli(&["application", "edit", "vpn", "--secret-file", &secret]).done();
     let mut nas = Nas::at("127.0.0.1", node.radius, FreeRadius::SECRET);
     let sent = nas.sealed(&Question::login("alice", &typed(0)));
     nas.send(&sent.bytes);

@@ -57,7 +57,7 @@ fn two_people_log_in_at_one_gateway_and_then_the_second_one_moves() {
 
     let key = first.directory().write_file("bob.key", KEY.of("bob").0);
     let key = key.to_str().expect("UTF-8");
-    first.cli(&["device", "add", "bob", "hotp", "--key-file", key]).done();
+    first.cli(&["method", "add", "bob", "hotp", "--key-file", key]).done();
     report("2 moved, 0 waiting, 0 stranded");
     let (asked, answer) = log_in(nodes, "bob", FreeRadius::PASSCODE);
     assert!(!asked.contains("Your old passcode") && !is_accept(&answer), "{asked}{answer}");

@@ -27,7 +27,7 @@ fn node(certificates: &Certificates) -> Node {
 fn add_client(node: &Node, certificates: &Certificates, name: &str, policy: &[&str]) {
     let authority = certificates.authority();
     let known =
-        ["client", "add", "radsec", name, "--certificate-name", name, "--ca-file", &authority];
+        ["application", "add", "radsec", name, "--certificate-name", name, "--ca-file", &authority];
     node.cli(&[&known[..], policy].concat()).done();
 }
 
@@ -122,7 +122,7 @@ fn what_a_proxy_brings_over_tls_is_answered() {
     assert!(said.contains("Received Access-Accept"), "{said}");
 
     // The node closes the connection of a removed client, and does not let it connect again.
-    node.cli(&["client", "remove", "proxy.example.org"]).done();
+    node.cli(&["application", "remove", "proxy.example.org"]).done();
     let dropped = node.dropped("connection");
     let said = ask(address, SECRET, &login(&KEY.passcode(2)));
     assert!(!said.contains("Received"), "{said}");
@@ -165,7 +165,7 @@ fn freeradius_asks_and_is_asked_over_tls() {
     let file = |name| certificates.path(name).display().to_string();
     let (certificate, key) = (file("server.pem"), file("server.key"));
     node.cli(&["certificate", "upload", &certificate, "--key-file", &key]).done();
-    node.cli(&["client", "edit", "front.example.org", "--eap", "peap-mschapv2"]).done();
+    node.cli(&["application", "edit", "front.example.org", "--eap", "peap-mschapv2"]).done();
     let network = format!("{network}\nanonymous_identity=\"anonymous\"");
     let said = eapol_test(dir.path(), address, SECRET, &network);
     assert!(said.stdout.lines().last() == Some("SUCCESS"), "{said}");

@@ -34,7 +34,7 @@ fn a_client_is_answered_in_its_version() {
     let certificates = Certificates::new();
     let node = node(&certificates);
     let digest = certificates.issue("client", &["client.example.org"]);
-    node.cli(&["client", "add", "radsec", "new", "--fingerprint", &digest]).done();
+    node.cli(&["application", "add", "radsec", "new", "--fingerprint", &digest]).done();
     let radsec = node.radsec.expect("it answers over TLS");
     for (version, counter) in [("1.1", 0), ("1.0", 1)] {
         let typed = format!("correct horse,{}", KEY.passcode(counter));

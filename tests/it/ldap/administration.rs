@@ -9,11 +9,11 @@ use crate::harness::{
 };
 
 fn add(node: &Node, name: &str, more: &[&str]) -> Outcome {
-    node.cli(&[&["client", "add", "ldap", name, "--address", "192.0.2.30"], more].concat())
+    node.cli(&[&["application", "add", "ldap", name, "--address", "192.0.2.30"], more].concat())
 }
 
 fn shown(node: &Node, name: &str) -> Value {
-    node.cli(&["client", "show", name, "--format", "json"]).json()
+    node.cli(&["application", "show", name, "--format", "json"]).json()
 }
 
 #[track_caller]
@@ -53,16 +53,16 @@ fn what_could_never_work_is_refused_with_its_remedy() {
     assert_eq!(values, [json!("local"), json!(120_000), json!("client")]);
 
     // This flag is also for RADIUS clients.
-    node.cli(&["client", "edit", "wiki", "--address", "192.0.2.31"]).done();
+    node.cli(&["application", "edit", "wiki", "--address", "192.0.2.31"]).done();
     let client = shown(&node, "wiki");
     assert_eq!(client["known_by"], json!(["192.0.2.31/32"]));
     assert_eq!(client["ldap"]["lookup_accounts"], json!(["svc"]));
-    let other = node.cli(&["client", "edit", "wiki", "--secret-file", &secret]).refused();
+    let other = node.cli(&["application", "edit", "wiki", "--secret-file", &secret]).refused();
     assert_says(&other, "is of type ldap");
 
-    node.cli(&["device", "add", "svc", "totp"]).done();
+    node.cli(&["method", "add", "svc", "totp"]).done();
     assert_says(&node.cli(&["check"]).done(), "service account svc has an MFA method");
-    node.cli(&["client", "edit", "wiki", "--lookup-account", ""]).done();
+    node.cli(&["application", "edit", "wiki", "--lookup-account", ""]).done();
     assert_eq!(shown(&node, "wiki")["ldap"]["lookup_accounts"], json!([]));
 }
 
@@ -100,17 +100,25 @@ fn an_application_is_added_in_front_of_a_directory_and_its_binds_are_tested() {
     stranger.args(["-x", "-H", &format!("ldap://{plain}"), "-D", READER.0, "-w", READER.1]);
     assert_eq!(run(&mut stranger, "").status, Some(50));
     let warning = "LDAP requests from 127.0.0.1 were recently rejected";
-    assert_says(&node.cli(&["client", "show", "wiki"]).stderr, warning);
-    let edited = node.cli(&["client", "edit", "wiki", "--address", "127.0.0.1"]);
+    assert_says(&node.cli(&["application", "show", "wiki"]).stderr, warning);
+    let edited = node.cli(&["application", "edit", "wiki", "--address", "127.0.0.1"]);
     assert_eq!(edited.stderr, "", "{edited}");
 
     let [alice, svc] = ["alice", "svc"].map(|it| format!("uid={it},ou=people,dc=example,dc=org"));
     let test = |dn: &str, typed: String| {
-        node.cli_with(&["test", dn, "--client", "wiki"], &format!("{typed}\n"))
+        node.cli_with(&["test", dn, "--application", "wiki"], &format!("{typed}\n"))
     };
     assert_says(&test(&svc, Slapd::password("svc")).stderr, "add it as a service account");
-    node.cli(&["client", "edit", "wiki", "--lookup-account", "svc", "--lookup-account", READER.0])
-        .done();
+    node.cli(&[
+        "application",
+        "edit",
+        "wiki",
+        "--lookup-account",
+        "svc",
+        "--lookup-account",
+        READER.0,
+    ])
+    .done();
     assert_eq!(shown(&node, "wiki")["ldap"]["lookup_accounts"], json!([svc, READER.0]));
     assert_says(&test(&svc, Slapd::password("svc")).done(), "bound as service account");
     let password = Slapd::password("alice");
@@ -119,31 +127,31 @@ fn an_application_is_added_in_front_of_a_directory_and_its_binds_are_tested() {
     assert_says(&test(&alice, typed).done(), &format!("ACCEPT: bound as {alice}"));
 
     // The application's account is deleted, and created again.
-    let warnings = || node.cli(&["client", "show", "wiki"]).stderr;
+    let warnings = || node.cli(&["application", "show", "wiki"]).stderr;
     assert_eq!(warnings(), "");
     slapd.admin.delete(&svc);
     let gone = "for application wiki was not found in directory corp; if it was renamed";
     assert_says(&warnings(), &format!("{svc} {gone}"));
     slapd.admin.apply(&Slapd::person("svc", ""));
     assert_says(&warnings(), "remove the service account and add it again");
-    node.cli(&["client", "edit", "wiki", "--lookup-account", ""]).done();
-    node.cli(&["client", "edit", "wiki", "--lookup-account", &svc]).done();
+    node.cli(&["application", "edit", "wiki", "--lookup-account", ""]).done();
+    node.cli(&["application", "edit", "wiki", "--lookup-account", &svc]).done();
     assert_eq!(warnings(), "");
     assert_says(&test(&svc, Slapd::password("svc")).done(), "bound as service account");
 
-    let moved = node.cli(&["client", "edit", "wiki", "--first-factor", "local"]).refused();
+    let moved = node.cli(&["application", "edit", "wiki", "--first-factor", "local"]).refused();
     assert_says(&moved, "replace them when you change the source");
     add_directory("other", &slapd.ldaps).done();
     assert_says(&add(&node, "git", &[]).refused(), r#"(corp, other) or "local""#);
     slapd.kill();
-    node.cli(&["client", "edit", "wiki", "--lookup-account", &svc]).done();
-    let down = node.cli(&["client", "edit", "wiki", "--lookup-account", "alice"]).refused();
+    node.cli(&["application", "edit", "wiki", "--lookup-account", &svc]).done();
+    let down = node.cli(&["application", "edit", "wiki", "--lookup-account", "alice"]).refused();
     assert_says(&down, "cannot look up service account alice");
 
     // The application moves to Watchword's own users, and reads their groups page by page.
     node.import("username,password,groups\nreader,a long password,staff\nbob,,staff\n");
     let local = ["--first-factor", "local", "--lookup-account", "reader"];
-    node.cli(&[&["client", "edit", "wiki"], &local[..]].concat()).done();
+    node.cli(&[&["application", "edit", "wiki"], &local[..]].concat()).done();
     let tools = LdapTools {
         url: format!("ldap://{plain}"),
         account: "cn=reader,ou=people,dc=watchword".to_owned(),

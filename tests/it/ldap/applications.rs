@@ -20,7 +20,7 @@ fn openldaps_tools_search_as_the_lookup_account_and_bind_once_with_a_passcode() 
     let connect = ["directory", "connect", "example.org", "--server", &slapd.ldaps];
     let account = ["--ca-file", &authority, "--account", READER.0];
     node.cli_with(&[&connect[..], &account].concat(), READER.1).done();
-    let add = ["client", "add", "ldap", "wiki", "--address", "127.0.0.1"];
+    let add = ["application", "add", "ldap", "wiki", "--address", "127.0.0.1"];
     node.cli(&[&add[..], &["--lookup-account", READER.0]].concat()).done();
 
     let tool = |name: &str, url: &str, (dn, password): (&str, &str), more: &[&str]| {
@@ -60,7 +60,7 @@ fn bind_tries_both_readings_of_a_password_that_ends_in_digits() {
     let connect = ["directory", "connect", "example.org", "--server", &slapd.ldaps];
     let account = ["--ca-file", &authority, "--account", READER.0];
     node.cli_with(&[&connect[..], &account].concat(), READER.1).done();
-    node.cli(&["client", "add", "ldap", "wiki", "--address", "127.0.0.1"]).done();
+    node.cli(&["application", "add", "ldap", "wiki", "--address", "127.0.0.1"]).done();
     node.cli(&["settings", "set", "lockout.guess_budget", "10"]).done();
     let url = format!("ldap://{plain}");
     let dn = format!("uid={NAME},{PEOPLE}");

@@ -43,7 +43,7 @@ impl Front {
         let connect = ["directory", "connect", "example.org", "--server", &server];
         let account = ["--ca-file", &authority, "--account", READER.0];
         node.cli_with(&[&connect[..], &account].concat(), READER.1).done();
-        let add = ["client", "add", "ldap", "wiki", "--address", "127.0.0.1"];
+        let add = ["application", "add", "ldap", "wiki", "--address", "127.0.0.1"];
         node.cli(&[&add[..], &["--lookup-account", READER.0]].concat()).done();
         Self { node, slapd, relay, plain, certificates }
     }

@@ -20,7 +20,7 @@ fn a_node_shows_a_pfx_file_and_a_command_trusts_it_by_its_fingerprint() {
     directory.write_file("watchword.toml", &format!("{file}passphrase_file = \"passphrase\"\n"));
     let node = directory.serve();
 
-    node.cli(&["client", "add", "sdk", "shop"]).done();
+    node.cli(&["application", "add", "sdk", "shop"]).done();
     let key = node.cli(&["key", "add", "shop"]).done();
     let key = node.directory().write_file("shop.key", &key);
     let log_in = |trust: &[&str]| {

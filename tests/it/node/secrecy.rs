@@ -91,7 +91,7 @@ fn no_secret_is_in_the_clear_in_store_or_log() {
     node.cli_with(&["user", "add", "jo-in-the-clear", "--password"], &format!("{PASSWORD}\n"))
         .done();
     let key = BASE32_NOPAD.encode(KEY.as_bytes());
-    let add = ["device", "add", "jo-in-the-clear", "hotp", "--digits", "8", "--key", &key];
+    let add = ["method", "add", "jo-in-the-clear", "hotp", "--digits", "8", "--key", &key];
     node.cli(&add).done();
     let other = BASE32_NOPAD.encode(OTHER_KEY.as_bytes());
     node.import(&format!("username,password,totp_key\nmo,{OTHER_PASSWORD},{other}\n"));
@@ -105,7 +105,7 @@ fn no_secret_is_in_the_clear_in_store_or_log() {
     node.cli_with(&["test", "jo-in-the-clear"], &format!("{PASSWORD},98765432\n")).refused();
     node.cli_with(&["user", "edit", "mo", "--password"], &format!("{PASSWORD}\n")).done();
     // A request that the node cannot read must not appear in the log either.
-    node.cli(&["device", "add", "nobody", "hotp", "--key", &key]).refused();
+    node.cli(&["method", "add", "nobody", "hotp", "--key", &key]).refused();
     let (directory, log) = node.stop();
     assert!(log.contains("\"level\":\"TRACE\"") || log.contains("\"level\":\"DEBUG\""), "{log}");
 
@@ -207,7 +207,7 @@ fn what_a_provider_says_of_a_user_is_masked_in_the_log() {
     let node = Node::start();
     node.add_client("vpn", "127.0.0.1", &["--timeout", "30s", "--second-factor", "call"]);
     node.import("username,password\njo,correct horse\n");
-    node.cli(&["device", "add", "jo", "phone", "--number", "+49 30 22730000", "--by", "call"])
+    node.cli(&["method", "add", "jo", "phone", "--number", "+49 30 22730000", "--by", "call"])
         .done();
     node.cli(&["settings", "set", "app.url", "https://127.0.0.1"]).done();
     let exchange = TcpListener::bind("127.0.0.1:0").expect("a port");
@@ -245,7 +245,7 @@ fn a_secret_that_others_can_see_is_warned_of() {
     node.import("username\njo\n");
     let key = BASE32_NOPAD.encode(KEY.as_bytes());
     let key_file = node.directory().write_file("token.key", &format!("{key}\n"));
-    let add = ["device", "add", "jo", "hotp"];
+    let add = ["method", "add", "jo", "hotp"];
     let by_file = node.cli(&[&add[..], &["--key-file", &key_file.display().to_string()]].concat());
     assert!(by_file.stderr.is_empty() && by_file.done().contains(&key));
     let other = BASE32_NOPAD.encode(OTHER_KEY.as_bytes());

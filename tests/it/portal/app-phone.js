@@ -52,7 +52,7 @@ function addUser(company, name) {
 
 /** The link of an invitation. */
 function invite(company, name) {
-  const { code } = JSON.parse(company.run('device', 'invite', name, '--format', 'json'));
+  const { code } = JSON.parse(company.run('method', 'invite', name, '--format', 'json'));
   return `${company.url}/MultiFactorAuthMobile/#${code}`;
 }
 

@@ -52,7 +52,7 @@ class Company {
   static async start(program, kind, flags = []) {
     const company = await Company.startWithDefaultEnrolment(program, kind, flags);
     // Most journeys are about something else than invitations.
-    company.run('client', 'edit', 'portal', '--exempt', 'unenrolled:9999-12-31');
+    company.run('application', 'edit', 'portal', '--exempt', 'unenrolled:9999-12-31');
     company.run('settings', 'set', 'invitation.needs_password', '0');
     company.run('method', 'invite', company.newcomer.name, '--withdraw');
     return company;
@@ -86,7 +86,7 @@ class Company {
     company.run('settings', 'set', 'app.url', company.url);
     for (const setting of Object.entries(SETTINGS)) company.run('settings', 'set', ...setting);
     company.run('settings', 'set', 'portal.logo', '--file', path.join(__dirname, '../../../src/front/web/page/icon.png'));
-    company.run('client', 'edit', 'portal', '--second-factor', 'app,call,text,totp,hotp,passkey,recovery,questions');
+    company.run('application', 'edit', 'portal', '--second-factor', 'app,call,text,totp,hotp,passkey,recovery,questions');
     company.run('user', 'import', company.write('absent.csv', `${Object.keys(ABSENT)}\n${Object.values(ABSENT)}\n`));
     // The last node is the one that stays.
     company.config = configs.at(-1);

@@ -6,7 +6,7 @@ use crate::harness::{Certificates, Node, fetch};
 const PORTAL: &str = "/MultiFactorAuth";
 
 fn open_enrolment(node: &Node) {
-    node.cli(&["client", "edit", "portal", "--exempt", "unenrolled:9999-12-31"]).done();
+    node.cli(&["application", "edit", "portal", "--exempt", "unenrolled:9999-12-31"]).done();
 }
 
 /// Sends a request, and returns the head of the answer with its body.

@@ -81,10 +81,10 @@ travel({
     const settings = { 'portal.name': 'Example Ltd', 'portal.help': 'IT desk, extension 4711', 'user.time_zone': 'Europe/Berlin' };
     for (const setting of Object.entries(settings)) company.run('settings', 'set', ...setting);
     const day = new Date(Date.now() + 36 * 86_400_000).toISOString().slice(0, 10);
-    company.run('client', 'edit', 'demo', '--application', 'Office VPN', '--exempt', `unenrolled:${day}`);
+    company.run('application', 'edit', 'demo', '--application', 'Office VPN', '--exempt', `unenrolled:${day}`);
     company.run('user', 'import', company.write('jo.csv', `username,password,mail,full_name\n${JO.name},${JO.password},jo@example.org,Jo Example\n`));
     // The command waits for the mail server, which runs in this process.
-    await promisify(execFile)(company.program, ['device', 'invite', JO.name, '--mail', '--for', '30d', '--config', company.config]);
+    await promisify(execFile)(company.program, ['method', 'invite', JO.name, '--mail', '--for', '30d', '--config', company.config]);
 
     scene.reader = await person();
     scene.link = await read(scene.reader, 'Set up two-step verification by');
@@ -156,7 +156,7 @@ travel({
   async 'a notice names a method that was removed'({ reader, company }) {
     company.run('user', 'import', company.write('kim.csv', `username,mail,totp_key\nkim,kim@example.org,${KEY}\n`));
     const [{ id }] = JSON.parse(company.run('user', 'show', 'kim', '--format', 'json')).devices;
-    company.run('device', 'revoke', id, '--yes');
+    company.run('method', 'revoke', id, '--yes');
     await read(reader, 'A sign-in method was removed from your account kim');
     assert.match(await reader.text(), /Removed\s+\S.*, added on \d[^]*By\s+Your help desk/);
     await reader.look('mail-removal-as-sent');

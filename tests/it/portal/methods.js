@@ -133,7 +133,7 @@ module.exports = {
 
   async 'token by serial number'(scene) {
     const { me, company } = scene;
-    company.run('device', 'import', company.write('stock.csv', `serial,hotp_key\nT-2308,${TOKEN_KEY}\n`));
+    company.run('method', 'import', company.write('stock.csv', `serial,hotp_key\nT-2308,${TOKEN_KEY}\n`));
     await add(me, 'Hardware token');
     await me.see('Add your hardware token');
     await me.type('Serial number', 'T-2380');

@@ -198,7 +198,7 @@ const journeys = {
 
   async 'a text that cannot be sent, and the end of the sign-in'({ person, company }) {
     company.run('user', 'edit', company.newcomer.name, '--method', 'text');
-    company.run('client', 'edit', 'portal', '--second-factor', 'text');
+    company.run('application', 'edit', 'portal', '--second-factor', 'text');
     company.run('provider', 'remove', 'texts');
     company.run('provider', 'add', 'http', 'texts', '--url', 'http://127.0.0.1:1/', '--json', '{"to": "{to}", "text": "{text}"}');
     const me = await person();

@@ -78,14 +78,14 @@ travel({
     company.run('settings', 'set', 'portal.name', 'Muster GmbH');
     const account = ['--account', 'reader', '--account-password-file', company.write('reader', READER_PASSWORD)];
     company.run('directory', 'connect', 'lab.test', '--name', 'corp', '--server', 'ldaps://127.0.0.1', '--ca-file', CA_FILE, ...account, '--sign-in', 'yes');
-    company.run('client', 'edit', 'demo', '--first-factor', 'corp', '--application', 'VPN');
-    company.run('client', 'edit', 'demo-ldap', '--application', 'Wiki');
+    company.run('application', 'edit', 'demo', '--first-factor', 'corp', '--application', 'VPN');
+    company.run('application', 'edit', 'demo-ldap', '--application', 'Wiki');
     company.run('sync', 'add', 'corp');
     company.run('sync', 'rule', 'add', 'corp', '--group', 'VPN', '--language', 'de', '--invite');
     company.run('sync', 'run', 'corp');
     scene.mail = await until(async () => 'no invitation', async () => inbox[0]);
     assert.equal(await logInToVpn(company, GIVEN_PASSWORD), 'Access-Reject');
-    assert.match(company.run('attempts', '--user', NEWCOMER), /Password change required/);
+    assert.match(company.run('sign-ins', '--user', NEWCOMER), /Password change required/);
   },
 
   async 'the new colleague gets from the mail to the VPN'(scene) {

@@ -29,7 +29,7 @@ async function send(me, fields) {
 travel({
   async 'one method is recommended, and a passkey says where it does not work'({ me, company }) {
     // The demo's web application takes passkeys. Whoever can enter one application hears only of others that they have tried.
-    company.run('client', 'remove', 'demo-web', '--yes');
+    company.run('application', 'remove', 'demo-web', '--yes');
     await me.passkeys();
     await me.open(portal(company));
     await signIn(me, company.newcomer);
@@ -121,7 +121,7 @@ travel({
     await me.type('Name', 'Private');
     await me.press('Rename');
     assert.ok((await home(me)).includes('Private · Text to …99'));
-    company.run('device', 'rename', shown(company, company.newcomer.name).devices[0].id, 'Blue key');
+    company.run('method', 'rename', shown(company, company.newcomer.name).devices[0].id, 'Blue key');
     await me.open(portal(company));
     assert.equal((await home(me))[0], 'Blue key');
   },

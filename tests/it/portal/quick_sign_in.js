@@ -10,7 +10,7 @@ const PHONE = { transport: 'internal', hasResidentKey: true, defaultBackupEligib
 const TICK = 'Remember this browser for 30 days';
 
 const send = ({ devtools, authenticatorId }, command, more) => devtools.send(`WebAuthn.${command}`, { authenticatorId, ...more });
-const attempts = (company) => JSON.parse(company.run('attempts', '--format', 'json'));
+const attempts = (company) => JSON.parse(company.run('sign-ins', '--format', 'json'));
 const browsers = (company) => JSON.parse(company.run('user', 'browser', 'list', company.newcomer.name, '--format', 'json'));
 const open = ({ me, company }, page = '') => me.open(`${company.url}/MultiFactorAuth/${page}`);
 
@@ -82,7 +82,7 @@ travel({
     await me.look('policy');
     await me.press('Save');
     await me.see('30 days');
-    assert.match(company.run('client', 'show', 'portal'), /passwordless sign-in +yes/);
+    assert.match(company.run('application', 'show', 'portal'), /passwordless sign-in +yes/);
   },
 
   async 'a passkey alone signs in, and changes nothing without another touch'(scene) {
@@ -177,7 +177,7 @@ travel({
 
   async 'a tick counts while the page waits for a call'(scene) {
     const { me, company } = scene;
-    company.run('device', 'add', company.newcomer.name, 'phone', '--number', '+442079460123', '--by', 'call');
+    company.run('method', 'add', company.newcomer.name, 'phone', '--number', '+442079460123', '--by', 'call');
     company.run('user', 'edit', company.newcomer.name, '--method', 'call');
     await signOut(me);
     await byCall(scene, async () => {
@@ -193,7 +193,7 @@ travel({
     const { me, company } = scene;
     const { devices } = JSON.parse(company.run('user', 'show', company.newcomer.name, '--format', 'json'));
     await signOut(me);
-    company.run('device', 'revoke', devices.find(({ kind }) => kind === 'passkey').id, '--yes');
+    company.run('method', 'revoke', devices.find(({ kind }) => kind === 'passkey').id, '--yes');
     assert.deepEqual(browsers(company), []);
     await me.pickPasskey();
     await me.see('This passkey is not registered here');

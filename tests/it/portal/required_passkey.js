@@ -63,7 +63,7 @@ travel({
     const { me, company } = scene;
     // No browser gets that far.
     const back = 'https://localhost/back';
-    company.run('client', 'add', 'oidc', 'payroll', '--redirect-uri', back, '--second-factor', 'passkey');
+    company.run('application', 'add', 'oidc', 'payroll', '--redirect-uri', back, '--second-factor', 'passkey');
     scene.payroll = `${company.url}/sso/oidc/authorize?response_type=code&scope=openid&client_id=payroll&redirect_uri=${back}`;
     scene.key = await me.passkeys(KEY);
     const pass = issuePass(company, company.newcomer.name, 'first day');
@@ -136,7 +136,7 @@ travel({
   },
 
   async 'a console that requires device-bound passkeys refuses a synced one, and says what to do'({ lee, company }) {
-    company.run('client', 'edit', 'console', '--passkeys', 'device-bound');
+    company.run('application', 'edit', 'console', '--passkeys', 'device-bound');
     company.run('admin', 'add', LEE.name, '--role', 'helpdesk');
     await typePassword(lee, `${company.url}/admin/sign-in`, LEE);
     await lee.see('Synced passkeys are not accepted');
@@ -168,7 +168,7 @@ travel({
   },
 
   async 'a passkey signs in during a password lockout'({ me, company }) {
-    company.run('client', 'edit', 'portal', '--passkey-alone', 'yes');
+    company.run('application', 'edit', 'portal', '--passwordless', 'yes');
     await me.press('Sign out');
     await me.see('Manage your sign-in methods');
     for (let guess = 0; guess < 10; guess += 1) {

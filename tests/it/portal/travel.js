@@ -26,7 +26,7 @@ async function run(journeys, Host) {
     company.realProxy?.assertNoTimeout();
     if (browser.weights.size) console.log(`${browser.weights.size} pages, ${Math.max(...browser.weights.values())} bytes at most`);
   } catch (error) {
-    console.log(company.run('attempts'), company.run('audit'));
+    console.log(company.run('sign-ins'), company.run('audit'));
     throw error;
   } finally {
     await browser.close();

@@ -49,9 +49,9 @@ fn a_host_in_the_dmz_passes_on_sign_ins_tokens_and_the_checks_of_proxies() {
     let phone = Phone::new(&node, &certificates, "jo", "phone");
     let (_host, origin) = serve_portal(&node, &certificates);
     node.cli(&["settings", "set", "app.url", &origin]).done();
-    let add = ["client", "add", "oidc", "wiki", "--redirect-uri", BACK, "--format", "json"];
+    let add = ["application", "add", "oidc", "wiki", "--redirect-uri", BACK, "--format", "json"];
     let wiki = node.cli(&[&add[..], &["--number-matching", "no"]].concat()).json();
-    node.cli(&["client", "add", "forward-auth", "shop", "--site", "https://shop.example.org"])
+    node.cli(&["application", "add", "forward-auth", "shop", "--site", "https://shop.example.org"])
         .done();
 
     let (jar, authority) =

@@ -18,8 +18,8 @@ fn send_in_vain(node: &Node, cause: &str) {
 fn one_node_names_all_nodes_and_says_what_the_others_have_received() {
     let [first, second, third] = Node::three();
     first.import(&format!("username,password,hotp_key\njo,correct horse,{}\n", KEY.0));
-    assert!(first.cli(&["client", "catalogue"]).done().contains("cisco-asa"));
-    let add = ["client", "add", "from", "cisco-asa", "vpn", "--address", "192.0.2.10"];
+    assert!(first.cli(&["application", "catalogue"]).done().contains("cisco-asa"));
+    let add = ["application", "add", "from", "cisco-asa", "vpn", "--address", "192.0.2.10"];
     let said = first.cli(&add).done();
     let secret = said.lines().find_map(|line| line.strip_prefix(" key ")).expect("the secret");
     for node in [&first, &second, &third] {
@@ -27,11 +27,11 @@ fn one_node_names_all_nodes_and_says_what_the_others_have_received() {
         let lines = format!("host {host}\n key {secret}\n authentication-port {port}\n timeout 70");
         assert!(said.contains(&lines), "{said}");
     }
-    let requests = || first.cli(&["client", "requests", "vpn"]).done();
+    let requests = || first.cli(&["application", "requests", "vpn"]).done();
     assert!(requests().contains("no requests received"));
 
     // A read brings the node up to date.
-    third.cli(&["client", "show", "vpn"]).done();
+    third.cli(&["application", "show", "vpn"]).done();
     send_in_vain(&third, "unknown_client");
     let said = requests();
     assert!(
@@ -39,7 +39,7 @@ fn one_node_names_all_nodes_and_says_what_the_others_have_received() {
         "{said}"
     );
 
-    second.cli(&["client", "edit", "vpn", "--address", "127.0.0.1"]).done();
+    second.cli(&["application", "edit", "vpn", "--address", "127.0.0.1"]).done();
     send_in_vain(&second, "bad_message_authenticator");
     let said = requests();
     assert!(
@@ -50,7 +50,7 @@ fn one_node_names_all_nodes_and_says_what_the_others_have_received() {
     let pairs = format!("User-Name = jo, User-Password = \"correct horse,{}\"", KEY.passcode(0));
     assert_eq!(radclient(second.radius, "auth", secret, &pairs).status, Some(0));
     third.kill();
-    let outcome = first.cli(&["client", "requests", "vpn"]);
+    let outcome = first.cli(&["application", "requests", "vpn"]);
     assert!(outcome.stderr.contains("no response from node 3"), "{outcome}");
     assert!(outcome.stdout.contains("jo was allowed"), "{outcome}");
 }

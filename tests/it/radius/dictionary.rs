@@ -51,7 +51,7 @@ fn a_dictionary_is_added_listed_shown_found_in_and_removed() {
     node.add_client("vpn", "127.0.0.1", &["--reply", "Acme-Role=Guest"]);
     let removed = node.cli(&["dictionary", "remove", "acme"]).done();
     assert_eq!(removed, "dictionary acme removed");
-    let client = &other.cli(&["client", "list", "--format", "json"]).json()[0];
+    let client = &other.cli(&["application", "list", "--format", "json"]).json()[0];
     assert_eq!(client["reply"], json!(["Attr-26.99999.1 = 0x00000007"]));
     node.cli(&["dictionary", "remove", "acme"]).refused();
     node.cli(&["dictionary", "show", "acme"]).refused();

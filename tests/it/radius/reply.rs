@@ -53,7 +53,7 @@ fn rules_for_everybody_and_for_groups_come_with_the_accept() {
     let reject = nas.ask(&Question::login("alice", &KEY.wrong_passcode(1)));
     assert_eq!((reject.code, reject.first(AttributeType::FILTER_ID)), (Code::AccessReject, None));
 
-    let client = &node.cli(&["client", "list", "--format", "json"]).json()[0];
+    let client = &node.cli(&["application", "list", "--format", "json"]).json()[0];
     let shown = json!([
         "Filter-Id = \"vpn\"",
         "staff: Class = 0x7374616666",
@@ -64,11 +64,12 @@ fn rules_for_everybody_and_for_groups_come_with_the_accept() {
         "Reply-Message = \"hello: all of you\"",
     ]);
     assert_eq!(client["reply"], shown);
-    node.cli(&["client", "edit", "vpn", "--timeout", "5s"]).done();
-    node.cli(&["client", "edit", "vpn", "--reply", "Class=0x01"]).done();
+    node.cli(&["application", "edit", "vpn", "--timeout", "5s"]).done();
+    node.cli(&["application", "edit", "vpn", "--reply", "Class=0x01"]).done();
     let accept = nas.ask(&Question::login("alice", &KEY.passcode(1)));
     assert_eq!(accept.first(AttributeType::FILTER_ID), None, "all rules are replaced");
     assert_eq!(accept.first(AttributeType::CLASS), Some(&[1][..]));
-    let cleared = node.cli(&["client", "edit", "vpn", "--reply", "", "--format", "json"]).json();
+    let cleared =
+        node.cli(&["application", "edit", "vpn", "--reply", "", "--format", "json"]).json();
     assert_eq!(cleared["reply"], json!([]));
 }

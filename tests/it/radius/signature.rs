@@ -24,13 +24,13 @@ fn login(counter: u64) -> Question {
     Question::login("alice", &KEY.passcode(counter))
 }
 
-/// Whether `client list` says that the client signs.
+/// Whether `application list` says that the client signs.
 fn is_seen_signing(node: &Node) -> bool {
     client(node)["seen_signing"].as_bool().expect("yes or no")
 }
 
 fn client(node: &Node) -> Value {
-    node.cli(&["client", "list", "--format", "json"]).json()[0].take()
+    node.cli(&["application", "list", "--format", "json"]).json()[0].take()
 }
 
 /// Waits until the node has recorded this habit of the client. The node answers the login before
@@ -92,7 +92,7 @@ fn auto_demands_a_signature_once_an_accepted_login_was_signed() {
     // A client with a new secret may be another device.
     let secret = node.directory().write_file("new.secret", crate::harness::SECRET);
     let secret = secret.to_str().expect("UTF-8");
-    node.cli(&["client", "edit", "vpn", "--secret-file", secret]).done();
+    node.cli(&["application", "edit", "vpn", "--secret-file", secret]).done();
     assert!(!is_seen_signing(&node));
     assert_accepted(&mut nas, &login(4).unsigned());
 }

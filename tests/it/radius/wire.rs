@@ -319,12 +319,12 @@ fn attributes_that_are_unknown_or_many_do_no_harm() {
         .with(AttributeType::CALLING_STATION_ID, b"203.0.113.9")
         .with(AttributeType::VENDOR_SPECIFIC, b"\0\0\0\x09\x01");
     assert_eq!(code_of(&mut nas, &twice), Code::AccessAccept);
-    let attempts = node.cli(&["attempts", "--format", "json"]).json();
+    let attempts = node.cli(&["sign-ins", "--format", "json"]).json();
     let remotes: Vec<_> = attempts.as_array().expect("a list").iter().collect();
     assert_eq!(remotes[1]["remote"], "198.51.100.7");
     // The request is full of Proxy-State. In the reply there is just enough room for the signature.
     for setting in ["--require-message-authenticator", "--limit-proxy-state"] {
-        node.cli(&["client", "edit", "vpn", setting, "no"]).done();
+        node.cli(&["application", "edit", "vpn", setting, "no"]).done();
     }
     let mut crowded = Question::login("alice", &KEY.wrong_passcode(2)).unsigned();
     for _ in 0..15 {
@@ -361,7 +361,8 @@ fn the_most_specific_range_of_addresses_decides_who_asks() {
     ] {
         let file = node.directory().write_file("secret", secret);
         let file = file.to_str().expect("UTF-8");
-        let fixed = ["client", "add", "radius", name, "--address", range, "--secret-file", file];
+        let fixed =
+            ["application", "add", "radius", name, "--address", range, "--secret-file", file];
         node.cli(&fixed).done();
     }
     let secrets = ["secret-of-all", "secret-of-site", "secret-of-host"];
@@ -382,7 +383,7 @@ fn the_most_specific_range_of_addresses_decides_who_asks() {
         }
     }
     // When a client is removed, its addresses belong to the next larger range.
-    node.cli(&["client", "remove", "host"]).done();
+    node.cli(&["application", "remove", "host"]).done();
     let mut nas = Nas::at("127.0.1.7", node.radius, "secret-of-site");
     assert_eq!(code_of(&mut nas, &Question::status()), Code::AccessAccept);
 }

@@ -44,6 +44,25 @@ fn assert_reconciled(release: &Release, node: &Node) {
 }
 
 #[test]
+fn nodes_with_outdated_data_that_start_one_after_another_come_up_by_themselves() {
+    in_namespaces(|| {
+        let mut releases = releases_with("sites.tar.gz").into_iter();
+        let release = releases.find(|it| it.folder.ends_with("2f9dcf6")).expect("1.0.0");
+        let log = fs::metadata(unpack(&release, WITNESS).path("data/raft/wal")).expect("its log");
+        let clock = clock_after(log.modified().expect("a time"));
+        let start = |node| unpack(&release, node).start_by(|command| set_clock(command, &clock));
+        let status = |node: &Node| node.cli(&["status", "--format", "json"]);
+
+        let first = start(1);
+        let alone: serde_json::Value = serde_json::from_str(&status(&first).stdout).expect("JSON");
+        assert_eq!((&alone["feature_level"], &alone["ready"]), (&4.into(), &false.into()));
+        for node in &[first, start(2), start(3), start(4)] {
+            node.wait_for_status("level 5", |it| it["feature_level"] == 5 && it["ready"] == true);
+        }
+    });
+}
+
+#[test]
 fn the_offline_journal_of_a_release_is_reconciled_and_its_witness_follows() {
     in_namespaces(|| {
         for release in releases_with("sites.tar.gz") {

@@ -103,7 +103,7 @@ fn a_program_asks_as_often_as_its_rate_allows() {
     let certificates = Certificates::new();
     let node = node(&certificates, &[]);
     let shop = Program::new(&node, &certificates, &["logins.decide"]);
-    node.cli(&["client", "edit", "program logins.decide", "--rate", "1"]).done();
+    node.cli(&["application", "edit", "program logins.decide", "--rate", "1"]).done();
     let login = json!({ "username": "nobody", "password": "guess" });
     // All at once: one after the other, a slow machine would stay below the rate.
     let answers = std::thread::scope(|scope| {
@@ -117,7 +117,7 @@ fn a_program_asks_as_often_as_its_rate_allows() {
 fn a_program_can_show_a_certificate_in_place_of_a_secret() {
     let certificates = Certificates::new();
     let (node, users) = with_own_address(&certificates);
-    node.cli(&["client", "add", "sdk", "shop"]).done();
+    node.cli(&["application", "add", "sdk", "shop"]).done();
     let paths = |name: &str| {
         certificates.issue(name, &["shop.example.org"]);
         ["pem", "key"]

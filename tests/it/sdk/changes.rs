@@ -136,7 +136,7 @@ fn patch_merges_and_put_replaces() {
     assert_eq!(node.user("jo")["has_password"], true, "a secret stays until it is replaced");
     send("PATCH", "/applications/vpn", r#"{"policy": {"require_user_match": false}}"#);
     send("PUT", "/applications/vpn", r#"{"name": "vpn"}"#);
-    let vpn = &node.cli(&["client", "list", "--format", "json"]).json()[0];
+    let vpn = &node.cli(&["application", "list", "--format", "json"]).json()[0];
     assert_eq!(vpn["require_user_match"], true, "{vpn}");
 }
 

@@ -87,7 +87,7 @@ fn statuses(
 
 /// Each administrator signs in and tries each operation.
 #[test]
-fn the_manual_shows_who_may_call_what() {
+fn the_table_shows_who_may_call_what() {
     let certificates = Certificates::new();
     let node = node(&certificates, &[]);
     let rows = ROLES.map(|role| format!("{role},{PASSWORD},{}\n", KEY.of(role).0)).concat();

@@ -75,7 +75,7 @@ fn what_outsiders_write_reaches_no_terminal_raw() {
     for said in [
         phone.say(&node, &["logins"]).done(),
         phone.say(&node, &["approve", "--number", &open["number"].to_string()]).done(),
-        node.cli(&["attempts"]).done(),
+        node.cli(&["sign-ins"]).done(),
         node.cli(&["audit", "--csv"]).done(),
         node.cli(&["user", "show", "mo"]).done(),
         node.cli(&["user", "history", "--format", "json"]).done(),
@@ -128,7 +128,7 @@ fn a_user_can_answer_what_a_directory_asks() {
     node.cli(&add).done();
     let shop = Program::new(&node, &certificates, &["logins.decide"]);
     let asks = ["--first-factor", "far", "--second-factor", "none"];
-    node.cli(&[&["client", "edit", "program logins.decide"][..], &asks].concat()).done();
+    node.cli(&[&["application", "edit", "program logins.decide"][..], &asks].concat()).done();
     let login = json!({ "username": "jo", "password": PASSWORD });
     let (_, open) = shop.post(&node, "/authentications", &login);
     assert_eq!((text(&open, "asks"), &open["typed"]), ("question", &json!(true)), "{open}");
@@ -145,7 +145,7 @@ fn the_name_alone_is_enough_where_the_program_has_checked_the_password() {
     let phone = Phone::new(&node, &certificates, "jo", "phone.json");
     let shop = Program::new(&node, &certificates, &["logins.decide"]);
     let policy = ["--first-factor", "none", "--number-matching", "yes"];
-    node.cli(&[&["client", "edit", "program logins.decide"][..], &policy].concat()).done();
+    node.cli(&[&["application", "edit", "program logins.decide"][..], &policy].concat()).done();
     let (_, open) = shop.post(&node, "/authentications", &json!({ "username": "ann" }));
     assert_eq!(text(&open, "asks"), "passcode", "{open}");
     let answers = format!("/authentications/{}/answers", text(&open, "id"));

@@ -26,7 +26,7 @@ impl<'a> Program<'a> {
     /// A program that may do what `permissions` allow.
     fn new(node: &Node, certificates: &'a Certificates, permissions: &[&str]) -> Self {
         let name = format!("program {}", permissions.join(" "));
-        node.cli(&["client", "add", "sdk", &name]).done();
+        node.cli(&["application", "add", "sdk", &name]).done();
         let permissions = permissions.iter().flat_map(|one| ["--permission", one]);
         let add: Vec<_> = ["key", "add", &name].into_iter().chain(permissions).collect();
         Self::with_key(certificates, &node.cli(&add).done())

@@ -83,12 +83,12 @@ fn visitors_cannot_name_themselves(node: &Node, proxy: &Proxy) {
     let status = |header: &str| {
         proxy.call("/sessions", &["--header", header, "--json", &sign_in])["login"]["status"].take()
     };
-    node.cli(&["client", "edit", "portal", "--trusted-network", "127.0.0.0/30"]).done();
+    node.cli(&["application", "edit", "portal", "--trusted-network", "127.0.0.0/30"]).done();
     for header in ["X-Forwarded-For: 127.0.0.2", "X-Forwarded-For: ø", "Forwarded: for=127.0.0.2"]
     {
         assert_eq!(status(header), "open", "{header}");
     }
-    node.cli(&["client", "edit", "portal", "--trusted-network", VISITOR]).done();
+    node.cli(&["application", "edit", "portal", "--trusted-network", VISITOR]).done();
     assert_eq!(status("X-Forwarded-For: 203.0.113.9"), "accepted");
 }
 

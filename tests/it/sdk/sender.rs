@@ -18,7 +18,7 @@ fn only_a_sender_who_can_be_read_is_in_a_trusted_network() {
     node.import(&format!("username,password,hotp_key\njo,{PASSWORD},{}\n", KEY.0));
     let shop = Program::new(&node, &certificates, &["logins.decide"]);
     for client in ["portal", "program logins.decide"] {
-        node.cli(&["client", "edit", client, "--trusted-network", "127.0.0.0/8"]).done();
+        node.cli(&["application", "edit", client, "--trusted-network", "127.0.0.0/8"]).done();
     }
 
     let authority = certificates.authority();

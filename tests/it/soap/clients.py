@@ -84,7 +84,7 @@ def watchword(*arguments):
 
 
 def add_program(name, policy, *permissions):
-    watchword("client", "add", "sdk", name, "--number-matching", "no", *policy)
+    watchword("application", "add", "sdk", name, "--number-matching", "no", *policy)
     return watchword("key", "add", name, *(word for one in permissions for word in ("--permission", one)))
 
 

@@ -19,7 +19,7 @@ fn request(operation: &str, arguments: &str) -> String {
 
 /// Adds a program that may see users. Returns its name and password for HTTP Basic.
 fn add_script(node: &Node) -> String {
-    node.cli(&["client", "add", "sdk", "scripts"]).done();
+    node.cli(&["application", "add", "sdk", "scripts"]).done();
     format!("any:{}", node.cli(&["key", "add", "scripts", "--permission", "users.see"]).done())
 }
 

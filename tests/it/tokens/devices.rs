@@ -6,7 +6,7 @@ use watchword_radius::packet::Code;
 use crate::harness::{HotpKey, KEY, Nas, Node, node_for_passcodes, oathtool};
 
 fn devices(node: &Node, user: &str) -> Vec<Value> {
-    let listing = node.cli(&["device", "list", user, "--format", "json"]).json();
+    let listing = node.cli(&["method", "list", user, "--format", "json"]).json();
     listing.as_array().expect("a list").clone()
 }
 
@@ -18,7 +18,7 @@ fn device_id(node: &Node, user: &str) -> String {
 fn an_enrolment_prints_the_key_as_uri_and_qr_code_once() {
     let node = node_for_passcodes();
     node.cli(&["settings", "set", "oath.issuer", "Example & Co"]).done();
-    let said = node.cli(&["device", "add", "alice", "totp", "--label", "phone"]).done();
+    let said = node.cli(&["method", "add", "alice", "totp", "--label", "phone"]).done();
     let uri = said.lines().find(|line| line.starts_with("otpauth://")).expect("a URI");
     let issuer = "Example%20%26%20Co";
     let rest = uri.strip_prefix(&format!("otpauth://totp/{issuer}:alice?secret="));
@@ -40,7 +40,7 @@ fn a_device_of_each_make_is_enrolled_with_a_key_that_is_brought_along() {
     let node = node_for_passcodes();
     let key = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJR";
     let spelling = "gezd gnbv-gy3t qojq GEZDGNBVGY3TQOJR====";
-    let add = ["device", "add", "alice", "hotp", "--format", "json", "--key", spelling];
+    let add = ["method", "add", "alice", "hotp", "--format", "json", "--key", spelling];
     let made = ["--digits", "8", "--counter", "40", "--algorithm", "sha1", "--label", "blue"];
     let made = [&made[..], &["--serial", "B-7"]].concat();
     let enrolled = node.cli(&[&add[..], &made].concat()).json();
@@ -66,10 +66,10 @@ fn a_device_of_each_make_is_enrolled_with_a_key_that_is_brought_along() {
         (&["hotp", "--digits", "9"], "the passcode length must be 6, 7 or 8 digits"),
         (&["totp", "--period", "45"], "the time step must be 30 or 60 seconds"),
     ] {
-        let said = node.cli(&[&["device", "add", "alice"], bad].concat()).refused();
+        let said = node.cli(&[&["method", "add", "alice"], bad].concat()).refused();
         assert_eq!(said, format!("watchword: {reason}"));
     }
-    node.cli(&["device", "add", "nobody", "totp"]).refused();
+    node.cli(&["method", "add", "nobody", "totp"]).refused();
     assert_eq!(devices(&node, "alice").len(), 2);
 }
 
@@ -77,11 +77,11 @@ fn a_device_of_each_make_is_enrolled_with_a_key_that_is_brought_along() {
 fn a_revoked_device_opens_nothing() {
     let node = node_for_passcodes();
     let id = device_id(&node, "alice");
-    assert_eq!(node.cli(&["device", "revoke", &id]).done(), format!("method {id} revoked"));
+    assert_eq!(node.cli(&["method", "revoke", &id]).done(), format!("method {id} revoked"));
     assert_eq!(Nas::new(&node).login("alice", &KEY.passcode(0)), Code::AccessReject);
     assert_eq!(node.last_reason(), "user has no device");
     for unknown in [&id[..], "0", "../users/alice"] {
-        node.cli(&["device", "revoke", unknown]).refused();
+        node.cli(&["method", "revoke", unknown]).refused();
     }
 }
 
@@ -93,7 +93,7 @@ fn a_token_that_ran_ahead_is_brought_back_by_two_passcodes() {
     assert_eq!(nas.login("alice", &KEY.passcode(500)), Code::AccessReject);
     let resync = |first: u64, second: u64| {
         let (first, second) = (KEY.passcode(first), KEY.passcode(second));
-        node.cli(&["device", "resync", &id, &first, &second])
+        node.cli(&["method", "resync", &id, &first, &second])
     };
     resync(500, 502).refused();
     resync(5_000, 5_001).refused();
@@ -105,7 +105,7 @@ fn a_token_that_ran_ahead_is_brought_back_by_two_passcodes() {
     }
     resync(499, 500).refused();
     assert_eq!(nas.login("alice", &KEY.passcode(502)), Code::AccessAccept);
-    node.cli(&["device", "resync", &id, "12345", "123456"]).refused();
+    node.cli(&["method", "resync", &id, "12345", "123456"]).refused();
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn a_clock_that_runs_ahead_is_found_and_followed() {
     let passcodes: Vec<String> = [0, 30, 60].into_iter().map(passcode).collect();
     let mut nas = Nas::new(&node);
     assert_eq!(nas.login("jo", &passcodes[0]), Code::AccessReject);
-    let resync = ["device", "resync", &id, &passcodes[0], &passcodes[1]];
+    let resync = ["method", "resync", &id, &passcodes[0], &passcodes[1]];
     node.cli(&resync).done();
     let drift = devices(&node, "jo")[0]["drift_steps"].as_i64().expect("a number");
     assert!((119..=121).contains(&drift), "{drift}");
@@ -133,14 +133,14 @@ fn a_clock_that_runs_ahead_is_found_and_followed() {
 fn a_user_holds_a_bounded_number_of_devices_and_any_of_them_opens() {
     let node = node_for_passcodes();
     let other = HotpKey("JBSWY3DPEHPK3PXPJBSWY3DPEHPK3PXP");
-    node.cli(&["device", "add", "alice", "hotp", "--key", other.0]).done();
+    node.cli(&["method", "add", "alice", "hotp", "--key", other.0]).done();
     let mut nas = Nas::new(&node);
     assert_eq!(nas.login("alice", &other.passcode(0)), Code::AccessAccept);
     assert_eq!(nas.login("alice", &KEY.passcode(0)), Code::AccessAccept);
     for _ in 2..16 {
-        node.cli(&["device", "add", "alice", "totp"]).done();
+        node.cli(&["method", "add", "alice", "totp"]).done();
     }
-    node.cli(&["device", "add", "alice", "totp"]).refused();
+    node.cli(&["method", "add", "alice", "totp"]).refused();
     assert_eq!(devices(&node, "alice").len(), 16);
     assert_eq!(node.user("alice")["devices"], json!(devices(&node, "alice")));
 }

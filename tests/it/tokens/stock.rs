@@ -25,7 +25,7 @@ fn pskc(node: &Node, name: &str, options: &[&str]) -> String {
 }
 
 fn import(node: &Node, arguments: &[&str]) -> Outcome {
-    node.cli(&[&["device", "import"], arguments].concat())
+    node.cli(&[&["method", "import"], arguments].concat())
 }
 
 #[test]
@@ -46,17 +46,17 @@ fn a_token_of_a_makers_file_is_handed_out_and_taken_back() {
     let mut nas = Nas::new(&node);
     let typed = |counter| format!("{PASSWORD},{}", KEY.passcode(counter));
     assert_eq!(nas.login("jo", &typed(0)), Code::AccessReject);
-    node.cli(&["device", "assign", "1001", "jo"]).done();
+    node.cli(&["method", "assign", "1001", "jo"]).done();
     assert_eq!(nas.login("jo", &typed(0)), Code::AccessAccept);
-    let taken = node.cli(&["device", "assign", "1001", "mo"]).refused();
+    let taken = node.cli(&["method", "assign", "1001", "mo"]).refused();
     assert!(taken.contains("unassign it first"), "{taken}");
 
     // The passcodes that the first owner has used stay used up for the next owner.
-    node.cli(&["device", "release", "1001"]).done();
+    node.cli(&["method", "release", "1001"]).done();
     assert_eq!(nas.login("jo", &typed(1)), Code::AccessReject);
-    let stock = node.cli(&["device", "stock", "--format", "json"]).json();
+    let stock = node.cli(&["method", "stock", "--format", "json"]).json();
     assert_eq!(stock["total"], 2);
-    node.cli(&["device", "assign", "1001", "mo"]).done();
+    node.cli(&["method", "assign", "1001", "mo"]).done();
     assert_eq!(nas.login("mo", &typed(0)), Code::AccessReject);
     assert_eq!(nas.login("mo", &typed(1)), Code::AccessAccept);
 }
@@ -70,7 +70,7 @@ fn a_file_in_the_clear_or_under_a_key_is_read_too() {
         import(&node, &[&clear, "--dry-run"]).done(),
         "2 would be added, 0 already present, 0 rejected"
     );
-    assert_eq!(node.cli(&["device", "stock", "--format", "json"]).json()["total"], 0);
+    assert_eq!(node.cli(&["method", "stock", "--format", "json"]).json()["total"], 0);
     let sealed = pskc(&node, "sealed.pskc", &["-s", key]);
     let key_file = node.directory().write_file("file.key", key).display().to_string();
     let said = import(&node, &[&sealed, "--key-file", &key_file]).done();
@@ -85,7 +85,7 @@ fn keys_are_handed_out_under_a_password_and_that_is_noted() {
     import(&node, &[&clear]).done();
     let file = node.directory().path("all.pskc").display().to_string();
     let secret = node.directory().write_file("file.password", FILE_PASSWORD).display().to_string();
-    let export = ["device", "export", &file, "--password-file", &secret];
+    let export = ["method", "export", &file, "--password-file", &secret];
     assert!(node.cli(&export).done().starts_with("3 tokens exported to "));
     assert!(node.cli(&export).refused().contains("already exists"));
     let device = &node.user("jo")["devices"][0];
@@ -135,7 +135,7 @@ fn what_pskctool_has_signed_goes_in_and_it_reads_what_comes_out() {
     assert_eq!(import(&node, &[&signed]).done(), "2 added, 0 already present, 0 rejected");
     let file = node.directory().path("all.pskc").display().to_string();
     let secret = node.directory().write_file("file.password", FILE_PASSWORD).display().to_string();
-    node.cli(&["device", "export", &file, "--password-file", &secret]).done();
+    node.cli(&["method", "export", &file, "--password-file", &secret]).done();
     let read = run(Command::new("pskctool").args(["--info", &file]), "").done();
     assert!(read.contains("SerialNo: 1001") && read.contains("SerialNo: 1002"), "{read}");
 }
@@ -148,10 +148,10 @@ fn a_token_that_changes_every_minute_goes_in_and_out() {
     import(&node, &[&table]).done();
     let file = node.directory().path("all.pskc").display().to_string();
     let secret = node.directory().write_file("file.password", FILE_PASSWORD).display().to_string();
-    node.cli(&["device", "export", &file, "--password-file", &secret]).done();
+    node.cli(&["method", "export", &file, "--password-file", &secret]).done();
     import(&other, &[&file, "--password-file", &secret]).done();
     for node in [&node, &other] {
-        let stock = node.cli(&["device", "stock", "--format", "json"]).json();
+        let stock = node.cli(&["method", "stock", "--format", "json"]).json();
         let token = &stock["tokens"][0];
         assert_eq!((&token["period_seconds"], &token["digits"]), (&60.into(), &8.into()));
         assert_eq!(token["label"], "blue");

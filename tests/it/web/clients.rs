@@ -16,44 +16,45 @@ fn each_kind_of_web_application_is_added_and_changed_and_a_key_is_replaced() {
     run("settings set app.url https://mfa.example.org").done();
 
     run("group add staff").done();
-    run("client add oidc wiki").misused();
+    run("application add oidc wiki").misused();
     let added =
-        run("client add oidc wiki --redirect-uri https://wiki.example.org/back --group staff");
+        run("application add oidc wiki --redirect-uri https://wiki.example.org/back --group staff");
     assert_eq!(added.stderr.lines().count(), 1, "{added}");
     assert!(added.stderr.contains(r#"no users found in group "staff""#), "{added}");
     let added = added.done();
     assert!(added.contains("the secret of wiki, shown only now: "), "{added}");
     assert!(added.contains("https://mfa.example.org/sso") && !added.contains("SECRET"), "{added}");
-    let wiki = data("client edit wiki --client-id Wiki --second-factor-age 10m --new-secret");
+    let wiki = data("application edit wiki --client-id Wiki --second-factor-age 10m --new-secret");
     assert_eq!((&wiki["known_by"], &wiki["groups"]), (&json!(["Wiki"]), &json!(["staff"])));
     assert!(wiki["oidc"]["secret"].is_string() && wiki["second_factor_seconds"] == 600, "{wiki}");
-    let shown = run("client edit wiki --second-factor-age session").done();
+    let shown = run("application edit wiki --second-factor-age session").done();
     assert!(shown.contains("entire session") && !shown.contains("only now"), "{shown}");
     assert!(
-        run("client edit wiki --tenant x --site y")
+        run("application edit wiki --tenant x --site y")
             .refused()
             .contains("cannot be combined with options for")
     );
 
     // The command makes sure that this node knows the client.
-    other.cli(&["client", "show", "wiki"]).done();
+    other.cli(&["application", "show", "wiki"]).done();
     let address = other.https.expect("a port");
     let link = "/sso/oidc/authorize?client_id=Wiki&redirect_uri=https://wiki.example.org/back/";
     let page = fetch(&format!("https://{address}{link}"), &["--cacert", &certificates.authority()]);
     assert_eq!(page.status, 400, "{}", page.body);
-    let told = run("client requests wiki").done();
+    let told = run("application requests wiki").done();
     assert!(told.contains("node 2: A request from 127.0.0.1 was rejected."), "{told}");
     assert!(told.contains("https://wiki.example.org/back/"), "{told}");
 
-    let added = run(&format!("client add entra microsoft --app-id {TENANT} --tenant {TENANT}"));
+    let added =
+        run(&format!("application add entra microsoft --app-id {TENANT} --tenant {TENANT}"));
     assert!(added.stderr.contains("is from a private CA"), "{added}");
     assert!(added.done().contains("Discovery Endpoint"));
-    assert_eq!(data("client edit microsoft --client-id mfa")["entra"]["client_id"], "mfa");
+    assert_eq!(data("application edit microsoft --client-id mfa")["entra"]["client_id"], "mfa");
 
-    let shop = data("client add forward-auth shop --site shop.example.org --passkey-alone yes");
+    let shop = data("application add forward-auth shop --site shop.example.org --passwordless yes");
     assert_eq!(shop["known_by"], json!(["https://shop.example.org"]));
     assert_eq!(shop["passkey_alone"], true);
-    assert!(run("client edit shop --address 192.0.2.1").refused().contains("forward-auth"));
+    assert!(run("application edit shop --address 192.0.2.1").refused().contains("forward-auth"));
 
     let metadata = node.directory().write_file(
         "vpn.xml",
@@ -61,19 +62,19 @@ fn each_kind_of_web_application_is_added_and_changed_and_a_key_is_replaced() {
         <AssertionConsumerService Binding="urn:oasis:names:tc:SAML:2.0:bindings:HTTP-POST" index="1"
         Location="https://vpn.example.org/acs"/></SPSSODescriptor></EntityDescriptor>"#,
     );
-    run(&format!("client add saml vpn --metadata-file {} --name-id mail", metadata.display()))
+    run(&format!("application add saml vpn --metadata-file {} --name-id mail", metadata.display()))
         .done();
-    let shown = run("client show vpn").done();
+    let shown = run("application show vpn").done();
     assert!(shown.contains("1=https://vpn.example.org/acs"), "{shown}");
 
-    let git = run("client add from gitea git --host git.example.org --group staff").done();
+    let git = run("application add from gitea git --host git.example.org --group staff").done();
     assert!(git.contains("--key git --secret ") && !git.contains("SECRET"), "{git}");
-    let asa = "client add from cisco-asa-saml asa --host asa.example.org";
+    let asa = "application add from cisco-asa-saml asa --host asa.example.org";
     assert!(run(asa).refused().contains("connection profile"));
     let asa = data(&format!("{asa} --connection-profile Staff"));
     let entity_id = &asa["application"]["saml"]["entity_id"];
     assert_eq!(entity_id, "https://asa.example.org/saml/sp/metadata/Staff");
-    run("client remove asa --yes").done();
+    run("application remove asa --yes").done();
 
     let (keys, new) = (data("signing-key list"), data("signing-key add saml"));
     let [old, id] = [&keys[1], &new].map(|key| key["id"].as_str().expect("an id"));

@@ -15,7 +15,7 @@ fn an_attempt_is_recorded_with_who_where_and_why() {
     assert_eq!(code_of(&mut nas, &login), Code::AccessAccept);
     // If a client does not say where its user is, the record has the client's own address.
     assert_eq!(nas.login("alice", &KEY.wrong_passcode(1)), Code::AccessReject);
-    let attempts = node.cli(&["attempts", "--format", "json"]).json();
+    let attempts = node.cli(&["sign-ins", "--format", "json"]).json();
     let device = node.user("alice")["devices"][0]["id"].clone();
     let device = device.as_str().expect("text");
     for (number, username, remote, accepted, reason) in [
@@ -31,7 +31,7 @@ fn an_attempt_is_recorded_with_who_where_and_why() {
         assert_eq!(attempt["reason"], reason);
         assert!(attempt["time"].as_str().is_some_and(|time| time.ends_with('Z')));
     }
-    let table = node.cli(&["attempts"]).done();
+    let table = node.cli(&["sign-ins"]).done();
     assert!(table.contains("198.51.100.7") && table.contains("Denied"), "{table}");
 }
 
@@ -44,7 +44,7 @@ fn the_record_can_be_narrowed_to_a_user_and_to_the_latest() {
         nas.login(user, "000000");
     }
     let numbers = |arguments: &[&str]| {
-        let listing = [&["attempts", "--format", "json"], arguments].concat();
+        let listing = [&["sign-ins", "--format", "json"], arguments].concat();
         let attempts = node.cli(&listing).json();
         let attempts = attempts.as_array().expect("a list").iter();
         attempts.map(|attempt| attempt["number"].as_u64().expect("a number")).collect::<Vec<_>>()
@@ -58,7 +58,7 @@ fn the_record_can_be_narrowed_to_a_user_and_to_the_latest() {
     assert_eq!(numbers(&["--accepted"]), [0; 0]);
     // There is no such user, but somebody has tried this name. Nobody has ever tried the other one.
     assert_eq!(numbers(&["--user", "nobody"]), [3]);
-    let misspelt = node.cli(&["attempts", "--user", "nobdoy"]).refused();
+    let misspelt = node.cli(&["sign-ins", "--user", "nobdoy"]).refused();
     assert!(misspelt.contains("user \"nobdoy\" not found"), "{misspelt}");
     node.cli(&["user", "block", "alice", "--reason", "phone lost"]).done();
     node.cli(&["user", "delete", "alice"]).done();
@@ -86,12 +86,12 @@ fn the_history_of_users_goes_on_as_it_happens() {
 fn the_record_goes_into_a_spreadsheet_where_nothing_in_it_is_a_formula() {
     let node = node_for_passcodes();
     Nas::new(&node).login("=1+1", "000000");
-    let report = node.cli(&["attempts", "--since", "1h", "--csv"]).done();
+    let report = node.cli(&["sign-ins", "--since", "1h", "--csv"]).done();
     let lines: Vec<_> = report.lines().collect();
     assert!(lines[0].starts_with("number,time,username,client,"), "{report}");
     assert!(lines.len() == 2 && lines[1].contains(",'=1+1,vpn,"), "{report}");
     // The file for Excel is UTF-16, of which the harness reads the two bytes of each letter.
-    let report = node.cli(&["attempts", "--excel"]).done().replace('\0', "");
+    let report = node.cli(&["sign-ins", "--excel"]).done().replace('\0', "");
     assert!(report.starts_with("\u{fffd}\u{fffd}number\ttime (UTC)\tusername\t"), "{report}");
     assert!(report.contains("\t'=1+1\tvpn\t"), "{report}");
     node.import("username\n=evil\n");
@@ -108,8 +108,8 @@ fn following_prints_each_attempt_as_it_happens() {
     let node = node_for_passcodes();
     let mut nas = Nas::new(&node);
     nas.login("alice", &KEY.passcode(0));
-    let everyone = node.spawn(&["attempts", "--follow", "--format", "json"]);
-    let text = node.spawn(&["attempts", "--follow", "--user", "alice"]);
+    let everyone = node.spawn(&["sign-ins", "--follow", "--format", "json"]);
+    let text = node.spawn(&["sign-ins", "--follow", "--user", "alice"]);
     let number = |line: &str, wanted: u64| {
         let attempt: Value = serde_json::from_str(line).ok()?;
         (attempt["number"] == wanted).then_some(attempt)
@@ -130,7 +130,7 @@ fn following_prints_each_attempt_as_it_happens() {
     // When the node stops, the command that follows it says so and ends.
     let mut everyone = everyone;
     drop(node.stop());
-    let ended = Outcome::of("attempts --follow", &mut everyone);
+    let ended = Outcome::of("sign-ins --follow", &mut everyone);
     ended.refused();
 }
 
@@ -161,7 +161,7 @@ fn the_test_command_goes_through_a_login_step_by_step() {
     assert_eq!(said.refused(), "watchword: REJECT: passcode used already (sign-in 1)");
     let typed = format!("correct horse,{}\n", KEY.passcode(1));
     node.cli_with(&["test", "jo"], &typed).done();
-    let attempts = node.cli(&["attempts", "--format", "json"]).json();
+    let attempts = node.cli(&["sign-ins", "--format", "json"]).json();
     assert_eq!(attempts[0]["client"], "console");
 }
 
@@ -169,11 +169,11 @@ fn the_test_command_goes_through_a_login_step_by_step() {
 fn the_test_command_applies_the_policy_of_a_client_and_says_why_it_refuses() {
     let node = test_node();
     let passcode = format!("{}\n", KEY.passcode(0));
-    node.cli_with(&["test", "jo", "--client", "vpn"], &passcode).done();
+    node.cli_with(&["test", "jo", "--application", "vpn"], &passcode).done();
     for (arguments, input, reason) in [
         (&["test", "jo"][..], "wrong\n", "REJECT: wrong password"),
         (&["test", "nobody"], "x\n", "REJECT: unknown user"),
-        (&["test", "jo", "--client", "none"], "x\n", "application \"none\" not found"),
+        (&["test", "jo", "--application", "none"], "x\n", "application \"none\" not found"),
         (&["test", "jo"], "", "standard input ended before the sign-in was complete"),
         (
             &["test", "jo"],
@@ -197,7 +197,7 @@ fn lists_that_are_longer_than_a_page_are_whole() {
     for (choice, first) in
         [(["--limit", "1050"], 50), (["--limit", "5000"], 0), (["--since", "1h"], 0)]
     {
-        let attempts = node.cli(&[&["attempts", "--format", "json"][..], &choice].concat()).json();
+        let attempts = node.cli(&[&["sign-ins", "--format", "json"][..], &choice].concat()).json();
         let numbers = attempts.as_array().expect("a list").iter().map(|one| one["number"].as_u64());
         assert!(numbers.eq((first..1_100).map(Some)), "{choice:?}");
     }

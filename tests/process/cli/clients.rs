@@ -6,7 +6,7 @@ use watchword_radius::packet::Code;
 use crate::harness::{KEY, Nas, Node, Question, SECRET, code_of, node_for_passcodes};
 
 fn clients(node: &Node) -> Vec<Value> {
-    let listing = node.cli(&["client", "list", "--format", "json"]).json();
+    let listing = node.cli(&["application", "list", "--format", "json"]).json();
     listing.as_array().expect("a list").clone()
 }
 
@@ -24,7 +24,7 @@ fn a_client_is_added_listed_changed_and_removed() {
     assert_eq!(listed[0]["require_message_authenticator"], "auto");
     assert_eq!(listed[0]["limit_proxy_state"], "auto");
 
-    let edit = ["client", "edit", "vpn", "--rename", "gateway", "--address", "192.0.2.1"];
+    let edit = ["application", "edit", "vpn", "--rename", "gateway", "--address", "192.0.2.1"];
     let policy = [
         "--first-factor",
         "none",
@@ -46,12 +46,15 @@ fn a_client_is_added_listed_changed_and_removed() {
     assert_eq!(edited["passcode_input"], "separator");
     assert_eq!(edited["require_message_authenticator"], "yes");
     assert_eq!(edited["limit_proxy_state"], "no");
-    let table = node.cli(&["client", "list"]).done();
+    let table = node.cli(&["application", "list"]).done();
     assert!(table.contains("gateway") && !table.contains(SECRET), "{table}");
 
-    assert_eq!(node.cli(&["client", "remove", "gateway"]).done(), "application gateway removed");
+    assert_eq!(
+        node.cli(&["application", "remove", "gateway"]).done(),
+        "application gateway removed"
+    );
     assert!(clients(&node).is_empty());
-    node.cli(&["client", "remove", "gateway"]).refused();
+    node.cli(&["application", "remove", "gateway"]).refused();
 }
 
 #[test]
@@ -76,15 +79,16 @@ fn what_makes_no_sense_is_refused_and_changes_nothing() {
         ("other", "127.0.0.2", &missing, "missing.secret"),
     ] {
         let secret = secret.to_str().expect("UTF-8");
-        let add = ["client", "add", "radius", name, "--address", address, "--secret-file", secret];
+        let add =
+            ["application", "add", "radius", name, "--address", address, "--secret-file", secret];
         let said = node.cli(&add).refused();
         assert!(said.contains(reason), "{said}");
         assert!(!said.contains(SECRET), "{said}");
     }
     let good = good.to_str().expect("UTF-8");
-    node.cli(&["client", "add", "radius", "other", "--secret-file", good]).misused();
-    node.cli(&["client", "edit", "vpn", "--passcode-input", "telepathy"]).misused();
-    node.cli(&["client", "edit", "nobody", "--rename", "x"]).refused();
+    node.cli(&["application", "add", "radius", "other", "--secret-file", good]).misused();
+    node.cli(&["application", "edit", "vpn", "--passcode-input", "telepathy"]).misused();
+    node.cli(&["application", "edit", "nobody", "--rename", "x"]).refused();
     assert_eq!(clients(&node), before);
 }
 
@@ -95,17 +99,17 @@ fn a_change_counts_from_the_next_packet_on() {
     assert_eq!(nas.login("alice", &KEY.passcode(0)), Code::AccessAccept);
     let secret = node.directory().write_file("new.secret", "brand-new-secret");
     let secret = secret.to_str().expect("UTF-8");
-    node.cli(&["client", "edit", "vpn", "--secret-file", secret]).done();
+    node.cli(&["application", "edit", "vpn", "--secret-file", secret]).done();
     let old = nas.sealed(&Question::status()).bytes;
     nas.assert_dropped(&node, &old, "bad_message_authenticator");
     let mut nas = Nas::at("127.0.0.1", node.radius, "brand-new-secret");
     assert_eq!(nas.login("alice", &KEY.passcode(1)), Code::AccessAccept);
-    node.cli(&["client", "edit", "vpn", "--address", "127.0.0.7"]).done();
+    node.cli(&["application", "edit", "vpn", "--address", "127.0.0.7"]).done();
     let status = nas.sealed(&Question::status()).bytes;
     nas.assert_dropped(&node, &status, "unknown_client");
     let mut moved = Nas::at("127.0.0.7", node.radius, "brand-new-secret");
     assert_eq!(code_of(&mut moved, &Question::status()), Code::AccessAccept);
-    node.cli(&["client", "remove", "vpn"]).done();
+    node.cli(&["application", "remove", "vpn"]).done();
     let status = moved.sealed(&Question::status()).bytes;
     moved.assert_dropped(&node, &status, "unknown_client");
 }

@@ -267,9 +267,9 @@ fn a_repeated_batch_gets_its_first_answer() {
 
     let tokens = format!("serial,hotp_key\n1,{}\n2,{}\n", KEY.0, KEY.of("2").0);
     for _ in 0..2 {
-        assert_eq!(import("device", &tokens), "2 added, 0 already present, 0 rejected");
+        assert_eq!(import("method", &tokens), "2 added, 0 already present, 0 rejected");
     }
-    assert_eq!(node.cli(&["device", "stock", "--format", "json"]).json()["total"], 2);
+    assert_eq!(node.cli(&["method", "stock", "--format", "json"]).json()["total"], 2);
 }
 
 fn failed_import(command: &mut Process) {

@@ -23,9 +23,9 @@ fn a_pin_is_set_drawn_and_removed_on_the_command_line() {
     assert_eq!(nas.login("jo", &typed(2, "2580")), Code::AccessChallenge, "it must be changed");
     node.cli(&["user", "pin", "jo", "--remove"]).done();
     assert_eq!(nas.login("jo", &typed(3, "")), Code::AccessAccept);
-    let codes = ["device", "add", "jo", "codes", "--count", "3", "--format", "json"];
+    let codes = ["method", "add", "jo", "codes", "--count", "3", "--format", "json"];
     let code = node.cli(&codes).json()["codes"][0].as_str().expect("a code").to_owned();
     assert_eq!(nas.login("jo", &format!("{PASSWORD},{code}")), Code::AccessAccept);
-    let devices = node.cli(&["device", "list", "jo"]).done();
+    let devices = node.cli(&["method", "list", "jo"]).done();
     assert!(devices.contains("2 codes left"), "{devices}");
 }

@@ -13,7 +13,7 @@ fn as_many_questions_are_asked_as_the_settings_say() {
     node.cli(&["settings", "set", "questions.asked", "1"]).done();
     let file = node.directory().write_file("jo.answers", "Your first pet? = Rex I.");
     let file = file.display().to_string();
-    node.cli(&["device", "add", "jo", "questions", "--answers-file", &file]).done();
+    node.cli(&["method", "add", "jo", "questions", "--answers-file", &file]).done();
     let mut nas = Nas::new(&node);
     let asked = nas.ask(&Question::login("jo", PASSWORD));
     let only = nas.ask(&Question::login("jo", "?").answering(&asked));

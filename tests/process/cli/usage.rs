@@ -1,7 +1,6 @@
 //! The command line as scripts use it.
 
 use std::fs;
-use std::path::Path;
 use std::process::Command;
 
 use crate::harness::{
@@ -34,8 +33,8 @@ fn wrong_usage_ends_with_status_2() {
         &["user", "add", "jo", "--no-such-flag"],
         &["user", "list", "--format", "xml"],
         &["user", "list", "--limit", "many"],
-        &["device", "add", "jo", "abacus"],
-        &["client", "add", "radius", "vpn"],
+        &["method", "add", "jo", "abacus"],
+        &["application", "add", "radius", "vpn"],
         &["settings", "rollback", "now"],
         &["serve", "extra"],
     ] {
@@ -54,11 +53,11 @@ fn a_failure_is_status_1_and_one_line() {
         &["status"][..],
         &["user", "list"],
         &["user", "show", "jo"],
-        &["client", "list"],
+        &["application", "list"],
         &["settings", "show"],
-        &["attempts"],
+        &["sign-ins"],
         &["test", "jo"],
-        &["device", "list", "jo"],
+        &["method", "list", "jo"],
     ];
     for arguments in every {
         let said = directory.cli(arguments).refused();
@@ -101,13 +100,13 @@ fn every_listing_is_json_on_demand() {
         &["user", "show", "alice"],
         &["user", "add", "bob"],
         &["user", "edit", "bob", "--mail", "b@example.org"],
-        &["device", "list", "alice"],
-        &["device", "add", "alice", "hotp"],
-        &["client", "list"],
-        &["client", "edit", "vpn", "--rename", "gateway"],
+        &["method", "list", "alice"],
+        &["method", "add", "alice", "hotp"],
+        &["application", "list"],
+        &["application", "edit", "vpn", "--rename", "gateway"],
         &["settings", "show"],
         &["settings", "history"],
-        &["attempts"],
+        &["sign-ins"],
     ] {
         let said = node.cli(&[arguments, &["--format", "json"]].concat());
         assert!(said.stderr.is_empty(), "{said}");
@@ -166,9 +165,9 @@ fn what_cannot_be_undone_is_asked_for_on_a_terminal_and_nowhere_else() {
         let script = Process::spawn("script", script.args(["-qec", &line, "/dev/null"]));
         answered(script, answer)
     };
-    let (kept, said) = on_terminal(&["client", "remove", "vpn"], "n\n");
+    let (kept, said) = on_terminal(&["application", "remove", "vpn"], "n\n");
     assert!(kept == Some(1) && said.contains("Remove application vpn (127.0.0.1"), "{said}");
-    node.cli(&["client", "show", "vpn"]).done();
+    node.cli(&["application", "show", "vpn"]).done();
     let (done, said) = on_terminal(&["user", "delete", "alice"], "y\n");
     assert!(done == Some(0) && said.contains("alice and 1 method?"), "{said}");
     node.cli(&["user", "show", "alice"]).refused();
@@ -177,7 +176,7 @@ fn what_cannot_be_undone_is_asked_for_on_a_terminal_and_nowhere_else() {
     });
     assert!(told.contains("alice") && told.contains("local uid "), "{told}");
     // Without a terminal there is no question, as in all commands before.
-    node.cli(&["client", "remove", "vpn"]).done();
+    node.cli(&["application", "remove", "vpn"]).done();
 }
 
 /// Answers the question of a command on a terminal. Returns the exit status and the whole output.
@@ -215,16 +214,10 @@ fn every_command_has_a_manual_page_and_is_completed() {
             assert!(page.contains(flag), "{name}: {flag}\n{page}");
         }
     }
-    for released in ["client-add-radius", "device-add", "attempts"] {
-        assert!(Path::new(&format!("{pages}/watchword-{released}.1")).exists(), "{released}");
-    }
     let program = program();
-    for (words, expected) in [
-        ("watchword meth", "method"),
-        ("watchword method add jo --lab", "--label"),
-        ("watchword dev", "device"),
-        ("watchword device add jo --lab", "--label"),
-    ] {
+    for (words, expected) in
+        [("watchword meth", "method"), ("watchword method add jo --lab", "--label")]
+    {
         let line = format!(
             "source <('{program}' completions bash); COMP_WORDS=({words}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); \
              _watchword watchword \"${{COMP_WORDS[-1]}}\" x; echo \"${{COMPREPLY[@]}}\""

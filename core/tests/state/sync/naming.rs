@@ -205,6 +205,12 @@ fn an_upgrade_keeps_the_names_in_applications_and_lists_the_realms_in_use() {
     }
     let realms = replica.state.unlisted_realms().into_iter().map(|(it, n)| format!("{it} {n}"));
     assert_eq!(Vec::from_iter(realms), ["contoso=corp.example 2", "vpn=corp.example 1"]);
+    let mut raised = replica.clone();
+    for command in replica.state.raise().commands {
+        assert_eq!(raised.apply(command), Applied::Done);
+    }
+    assert_eq!(raised.state.find_user("CONTOSO\\jo"), Ok(Some(user_id(3))));
+    assert_eq!(raised.state.find_user("OTHER\\jo").ok().flatten(), None);
 
     let names = |replica: &Replica| [1, 2, 3].map(|n| replica.known_as(n));
     assert_eq!(names(&replica), ["ann@corp.example", "ann@partner.example", "jo"]);

@@ -49,7 +49,7 @@ impl<'a> Owner<'a> {
         user: &str,
         host: usize,
     ) -> Result<Option<Self>> {
-        let invited = operator.make("invite", key, host, &["device", "invite", user])?;
+        let invited = operator.make("invite", key, host, &["method", "invite", user])?;
         let Some(invited) = invited else { return Ok(None) };
         let code = invited.get("code").and_then(Value::as_str).context("a code")?;
         let owner = Self::of(stage, key, user);

@@ -137,7 +137,7 @@ pub(in crate::workload) fn add_phone(
     by: &str,
 ) -> Result<bool> {
     let number = number(user);
-    let add = ["device", "add", &user.name, "phone", "--number", &number, "--by", by];
+    let add = ["method", "add", &user.name, "phone", "--number", &number, "--by", by];
     Ok(operator.change("enrol", key, Value::Null, host, &add)? == Kind::Ok)
 }
 

@@ -95,7 +95,7 @@ impl Workload for Alone {
         SETTINGS.iter().try_for_each(|(key, value)| order(&["settings", "set", key, value]))?;
         stage.db.import(&format!("username,totp_key,digits\n{}", self.tokens.rows()))?;
         approval::enrol(stage, &self.phones)?;
-        order(&["site", "allow-alone", SITE, "--hours", "8"])?;
+        order(&["site", "enable-offline", SITE, "--hours", "8"])?;
         wait::until(TIMEOUT, || {
             ensure!(
                 stage.db.deputy(deputy(stage))?.has_lease,
@@ -128,7 +128,7 @@ impl Workload for Alone {
             ensure!(!now.is_alone && now.waiting_logins == 0, "the deputy is not back: {now:?}");
             Ok(())
         })?;
-        let (key, list) = (format!("{NAME}/record"), ["attempts", "--since", "1d"]);
+        let (key, list) = (format!("{NAME}/record"), ["sign-ins", "--since", "1d"]);
         Operator::new(stage).read_at_last("read", &key, 0, &list, tries_in)?;
         let mut client = Client::new(stage.recorder);
         for host in 0..stage.db.size() {

@@ -76,10 +76,6 @@ impl Handler<api::AddFromCatalogue> for Admin {
             defaults.take_rules();
         }
         let mut policy = with_defaults(&spec.policy, &defaults)?;
-        if !state.rules().keeps_catalogue_entries {
-            // The client works without it, and the log cannot hold it until the upgrade is finished.
-            policy.address_attribute.clone_from(&spec.policy.address_attribute);
-        }
         if spec.policy.timeout_ms.is_none() && !state.carriers(Medium::Call).is_empty() {
             let for_call = *CLIENT_TIMEOUT_MS.end();
             policy.timeout_ms =
@@ -100,10 +96,8 @@ impl Handler<api::AddFromCatalogue> for Admin {
         }
         let shared_secret = self.draw_shared_secret()?;
         let protocol = protocol(entry, &spec, &shared_secret)?;
-        // Until an upgrade is finished, the log cannot say which entry a client came from.
-        let kept = if state.rules().keeps_catalogue_entries { entry.id.as_str() } else { "" };
         let application =
-            self.add_client(ClientSpec { name: spec.name, protocol, policy }, kept).await?;
+            self.add_client(ClientSpec { name: spec.name, protocol, policy }, &entry.id).await?;
         let secret = match entry.kind {
             ClientType::Radius => Some(shared_secret),
             ClientType::Oidc => client_secret(&application),

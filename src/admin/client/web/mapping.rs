@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use watchword_api::Advice;
 use watchword_api::{ClientEdit, ClientProtocol, listed};
 use watchword_core::client::{Client, MappedAttribute, UserAttribute, WebClient, WebProtocol};
 use watchword_core::command::ClientFields;
@@ -10,7 +11,6 @@ use watchword_core::user::attribute::{GIVEN_NAME, SID, SURNAME};
 
 use super::changed_list;
 use crate::AdminError;
-use crate::client::warning::Warning;
 
 /// The attributes that a source reads only if it is told to, each with what people call it.
 const SYNCED: [(&str, &str); 3] = [(GIVEN_NAME, "given name"), (SURNAME, "surname"), (SID, "SID")];
@@ -95,7 +95,7 @@ pub(super) fn with_shared_fields(
 }
 
 /// Sources from before feature level 4 read no further attributes, so their users would lack the values.
-pub(in crate::client) fn source_advice(state: &State, client: &Client) -> Option<Warning> {
+pub(in crate::client) fn source_advice(state: &State, client: &Client) -> Option<Advice> {
     let protocol = &client.web()?.protocol;
     let name_id = if let WebProtocol::Saml(saml) = protocol { saml.name_id.as_ref() } else { None };
     let values = protocol.attributes().iter().map(|it| &it.value).chain(name_id);
@@ -116,6 +116,6 @@ pub(in crate::client) fn source_advice(state: &State, client: &Client) -> Option
             client.name,
             listed(gaps, "and")
         );
-        Warning::new(text.into())
+        text.into()
     })
 }

@@ -40,7 +40,6 @@ pub(super) fn kind_of(web: &WebClient) -> ClientType {
 
 /// Refuses a cluster that cannot have web applications yet.
 pub(super) fn check_cluster(state: &State) -> Result<(), AdminError> {
-    state.require(|rules| rules.has_web_clients)?;
     match state.settings().app_url().is_empty() {
         true => Err(AdminError::PublicUrlMissing),
         false => Ok(()),

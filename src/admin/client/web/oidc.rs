@@ -60,11 +60,12 @@ pub(super) fn added(
     change: &OidcClientChange,
     secret: &str,
 ) -> Result<OidcClient, AdminError> {
-    let mut blank = OidcClient { client_id: name.into(), ..OidcClient::default() };
-    if state.rules().has_attributes {
-        blank.has_full_claims = true;
-        blank.refresh_repeat_seconds = REFRESH_REPEAT_SECONDS_DEFAULT;
-    }
+    let blank = OidcClient {
+        client_id: name.into(),
+        has_full_claims: true,
+        refresh_repeat_seconds: REFRESH_REPEAT_SECONDS_DEFAULT,
+        ..OidcClient::default()
+    };
     let public = change.public.or(Some(false));
     changed(state, &blank, &OidcClientChange { public, ..change.clone() }, secret)
 }

@@ -8,7 +8,6 @@ use watchword_import::saml_metadata::RequestedAttribute;
 use super::mapping;
 use super::saml::read_metadata;
 use crate::AdminError;
-use crate::client::warning::Warning;
 
 /// What stands before a well-known name or OID.
 const NAMESPACES: [&str; 6] = [
@@ -99,7 +98,7 @@ pub(in crate::client) fn warn_of_unmapped(
              the attributes of application {}",
             shown.name
         );
-        Warning::new(text.into()).add_to(shown);
+        shown.warn(text.into());
         if let Some(saml) = &mut shown.saml {
             saml.unmapped_attributes.push(name);
         }

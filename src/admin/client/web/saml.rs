@@ -138,7 +138,7 @@ fn with_metadata(
         name_id_format: if is_new { formats.next() } else { old.name_id_format },
         ..old.clone()
     };
-    if is_new && state.rules().has_name_id_formats {
+    if is_new {
         let is_other = |format: NameIdFormat| {
             format != NameIdFormat::Unspecified && Some(format) != client.name_id_format
         };
@@ -158,10 +158,6 @@ fn with_metadata(
         }
         client.signing_certificates =
             read_certificates("metadata", certificates.iter().map(Vec::as_slice))?;
-    }
-    // Until the upgrade is finished, the log cannot hold the rest.
-    if !state.rules().has_attributes {
-        return Ok(client);
     }
     if let (None, Some(url)) = (&change.logout_url, &provider.logout_url) {
         client.logout_url = form_address("metadata", url)?;

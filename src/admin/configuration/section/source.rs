@@ -74,13 +74,13 @@ fn with_entries(state: &State, name: &str, record: &mut Value) -> Result<(), Adm
 pub(super) fn defaults(state: &State, name: &str, given: &Value) -> Result<Value, AdminError> {
     let (_, source) = find_source(state, name)?;
     let blank = match &source.kind {
-        SourceKind::Scim { client } => new_scim_source(state, name, *client),
+        SourceKind::Scim { client } => new_scim_source(name, *client),
         SourceKind::Directory(reading) => {
             let preset =
                 given.get("preset").and_then(Value::as_str).map(parse_preset).transpose()?;
             let reading = DirectorySource::new(reading.id, preset.unwrap_or(reading.preset));
             let mut blank = SyncSource::new(name.into(), SourceKind::Directory(reading));
-            blank.attributes = missing_defaults(state, &blank).into();
+            blank.attributes = missing_defaults(&blank).into();
             blank
         }
     };

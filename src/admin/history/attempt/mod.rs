@@ -2,7 +2,6 @@
 
 mod archived;
 mod origin;
-mod released_advice;
 
 use std::collections::BTreeSet;
 
@@ -432,21 +431,12 @@ pub(crate) fn view(
     let (client, application) = shown_as(state, attempt.asker.client());
     let asking = attempt.asker.client().and_then(|id| state.client(id));
     let client_kind = asking.map(|client| kind_of(&client.kind));
-    let (basis, advice, next_step) = match attempt.verdict {
-        Verdict::Accepted(by) => (by.name().to_owned(), "", ""),
-        Verdict::Refused(_) if continued || !attempt.asker.is_login() => {
-            (reason_of(attempt), "", "")
-        }
+    let (basis, next_step) = match attempt.verdict {
+        Verdict::Accepted(by) => (by.name().to_owned(), ""),
+        Verdict::Refused(_) if continued || !attempt.asker.is_login() => (reason_of(attempt), ""),
         Verdict::Refused(reason) => {
-            let name = &attempt.username;
-            let advice = asking.and_then(|it| released_advice::eap_advice(it, name, reason));
-            let advice = advice.unwrap_or_else(|| released_advice::advice_at(client_kind, reason));
-            let next_step = asking.and_then(|client| eap_advice(client, name, reason));
-            (
-                reason.to_string(),
-                advice,
-                next_step.unwrap_or_else(|| advice_at(client_kind, reason)),
-            )
+            let for_eap = asking.and_then(|client| eap_advice(client, &attempt.username, reason));
+            (reason.to_string(), for_eap.unwrap_or_else(|| advice_at(client_kind, reason)))
         }
     };
     let user = attempt.user.filter(|user| state.user(*user).is_some());
@@ -477,7 +467,7 @@ pub(crate) fn view(
         },
         text: text.unwrap_or_default().to_owned(),
         basis,
-        advice: advice.to_owned(),
+        advice: next_step.to_owned(),
         next_step: next_step.to_owned(),
         node: attempt.node,
         node_name: attempt

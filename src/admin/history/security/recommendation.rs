@@ -44,8 +44,6 @@ struct SettingCheck {
     key: &'static str,
     fails: fn(u64) -> bool,
     recommended: u64,
-    /// Whether the setting waits for the upgrade to feature level 4.
-    is_new: bool,
     finding: &'static str,
     why: &'static str,
 }
@@ -59,7 +57,6 @@ const SETTINGS: &[SettingCheck] = &[
         key: "lockout.password_failures",
         fails: IS_OFF,
         recommended: 10,
-        is_new: false,
         finding: "Password lockout is disabled",
         why: "An attacker can guess a user's password without limit.",
     },
@@ -69,7 +66,6 @@ const SETTINGS: &[SettingCheck] = &[
         key: "lockout.passcode_failures",
         fails: IS_OFF,
         recommended: 10,
-        is_new: false,
         finding: "Passcode lockout is disabled",
         why: "An attacker with the password can try passcodes without a pause.",
     },
@@ -79,7 +75,6 @@ const SETTINGS: &[SettingCheck] = &[
         key: "lockout.guess_budget",
         fails: |budget| budget > 100,
         recommended: 100,
-        is_new: true,
         finding: "The guess budget is above its default",
         why: "The chance of guessing a passcode grows with the budget.",
     },
@@ -89,7 +84,6 @@ const SETTINGS: &[SettingCheck] = &[
         key: "lockout.spray_names",
         fails: IS_OFF,
         recommended: 30,
-        is_new: true,
         finding: "Password sprays are not throttled",
         why: "One IP address can try a password for every username.",
     },
@@ -99,7 +93,6 @@ const SETTINGS: &[SettingCheck] = &[
         key: "passkey.wait_hours",
         fails: IS_OFF,
         recommended: 24,
-        is_new: true,
         finding: "New passkeys have no waiting time",
         why: "A phished passcode can add a passkey that opens passkey-only applications at once.",
     },
@@ -109,7 +102,6 @@ const SETTINGS: &[SettingCheck] = &[
         key: "console.idle_minutes",
         fails: IS_OFF,
         recommended: 15,
-        is_new: true,
         finding: "Console sessions have no idle timeout",
         why: "15 minutes is a common audit requirement.",
     },
@@ -119,7 +111,6 @@ const SETTINGS: &[SettingCheck] = &[
         key: "recovery.verify_caller",
         fails: IS_OFF,
         recommended: 1,
-        is_new: true,
         finding: "Caller verification is optional",
         why: "A convincing caller can get a bypass or a new method from the help desk.",
     },
@@ -129,7 +120,6 @@ const SETTINGS: &[SettingCheck] = &[
         key: "invitation.needs_password",
         fails: IS_OFF,
         recommended: 2,
-        is_new: true,
         finding: "Invitations can work without the password",
         why: "Anyone who reads the invitation can enrol an app.",
     },
@@ -139,7 +129,6 @@ const SETTINGS: &[SettingCheck] = &[
         key: "notify.changes_by_others",
         fails: IS_OFF,
         recommended: 1,
-        is_new: false,
         finding: "Users are not notified when someone else changes their methods",
         why: "An account takeover through the help desk would go unnoticed.",
     },
@@ -149,7 +138,6 @@ const SETTINGS: &[SettingCheck] = &[
         key: "pin.weak",
         fails: |is_allowed| is_allowed == 1,
         recommended: 0,
-        is_new: false,
         finding: "Weak PINs are allowed",
         why: "PINs such as 1234 are the first that a thief tries.",
     },
@@ -236,11 +224,7 @@ impl Review {
 impl SettingCheck {
     fn run(&self, state: &State) -> Option<Failure> {
         let value = Setting::find(self.key).map(|row| state.settings().value(row));
-        let remedy = if self.is_new && !state.rules().has_recovery {
-            Remedy::FinishUpgrade
-        } else {
-            Remedy::apply_settings([(self.key, self.recommended)])
-        };
+        let remedy = Remedy::apply_settings([(self.key, self.recommended)]);
         matches!(value, Ok(Value::Integer(value)) if (self.fails)(value)).then(|| Failure {
             finding: self.finding.to_owned(),
             why: self.why,
@@ -296,11 +280,7 @@ fn short_audit_retention(state: &State) -> Option<Failure> {
             if days == 1 { "" } else { "s" }
         ),
         why: "Twelve months is a common audit requirement.",
-        remedy: if state.rules().protects_logs {
-            Remedy::apply_settings([("audit.days", 400)])
-        } else {
-            Remedy::FinishUpgrade
-        },
+        remedy: Remedy::apply_settings([("audit.days", 400)]),
     })
 }
 

@@ -30,7 +30,7 @@ impl Admin {
         edit: &SourceEdit,
     ) -> Result<SyncSource, AdminError> {
         let mut source = with_settings(old, edit)?;
-        source.attributes = user_attribute::edited(state, &source, edit)?;
+        source.attributes = user_attribute::edited(&source, edit)?;
         source.linking = match edit.links_existing {
             Some(true) if old.linking == Linking::Off => self.linking_on_request(state, old),
             Some(false) => Linking::Off,
@@ -63,7 +63,6 @@ impl Admin {
         state: &State,
         source: &SyncSource,
     ) -> Result<Linking, AdminError> {
-        state.require(|rules| rules.relinks_entries)?;
         if source.directory().is_none() {
             let reason = "only users from a directory can be relinked; a SCIM client restores a \
                           user by sending the same externalId";
@@ -83,7 +82,6 @@ impl Admin {
         let filter = parse_filter(spec.filter.as_deref().unwrap_or_default(), &field)?;
         let (unit, group) = (spec.container.as_ref(), spec.group.as_ref());
         if spec.exclude {
-            state.require(|rules| rules.has_groups)?;
             let field = format!("rules/{index}/exclude");
             if unit.is_none() && group.is_none() && filter.is_empty() {
                 let reason = "an exclusion rule requires a group, an OU or a filter; otherwise it \

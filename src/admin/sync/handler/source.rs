@@ -52,7 +52,7 @@ impl Handler<api::AddSource> for Admin {
         let kind = SourceKind::Directory(DirectorySource::new(directory_id, preset));
         let linking = Linking::widest(&state, &self.context.actor);
         let mut blank = SyncSource { linking, ..SyncSource::new(directory.name.clone(), kind) };
-        blank.attributes = missing_defaults(&state, &blank).into();
+        blank.attributes = missing_defaults(&blank).into();
         let (id, source) = (SourceId(self.draw()?), self.draft(&state, &blank, &fields).await?);
         self.propose(AddSource(PutSource { id, source }).into()).await?;
         source_view(&self.state().await?, id).await
@@ -70,7 +70,7 @@ impl Handler<api::EditSource> for Admin {
             source.linking = Linking::widest(&state, &self.context.actor);
         }
         let edit = EditSource(PutSource { id, source }).into();
-        self.propose(guarded(&state, RecordVersion::source(&state, id), edit)).await?;
+        self.propose(guarded(RecordVersion::source(&state, id), edit)).await?;
         versioned_view(&self.state().await?, id).await
     }
 

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use watchword_api::SourceEdit;
-use watchword_core::state::State;
 use watchword_core::sync::{SourceKind, SyncSource, SyncedAttribute};
 use watchword_core::user::attribute::check_name;
 use watchword_directory::check_user_attribute;
@@ -14,17 +13,15 @@ use crate::scim::ScimPath;
 
 /// The attributes of `source` after `edit`, in the order of their names.
 pub(super) fn edited(
-    state: &State,
     source: &SyncSource,
     edit: &SourceEdit,
 ) -> Result<Arc<[SyncedAttribute]>, AdminError> {
     if edit.user_attributes.is_none() && !edit.default_attributes {
         return Ok(source.attributes.clone());
     }
-    state.require(|rules| rules.has_attributes)?;
     let mut all = source.attributes.to_vec();
     if edit.default_attributes {
-        all.extend(missing_defaults(state, source));
+        all.extend(missing_defaults(source));
     }
     for (name, from) in edit.user_attributes.iter().flatten() {
         check_name(name)
@@ -41,11 +38,8 @@ pub(super) fn edited(
     Ok(all.into())
 }
 
-/// The default attributes whose names `source` does not use. There are none during an upgrade.
-pub(crate) fn missing_defaults(state: &State, source: &SyncSource) -> Vec<SyncedAttribute> {
-    if !state.rules().has_attributes {
-        return Vec::new();
-    }
+/// The default attributes whose names `source` does not use.
+pub(crate) fn missing_defaults(source: &SyncSource) -> Vec<SyncedAttribute> {
     let mut missing = source.usual_attributes();
     missing.retain(|usual| source.attributes.iter().all(|own| own.name != usual.name));
     missing.sort_by(|one, other| one.name.cmp(&other.name));

@@ -69,7 +69,7 @@ fn describe(state: &State, id: SourceId) -> Option<SourceView> {
         link_candidates: state.link_candidates(id).count(),
         ignored_groups: ignored_groups(state, id, source),
         user_attributes: user_attribute::view(&source.attributes),
-        missing_default_attributes: user_attribute::view(&missing_defaults(state, source)),
+        missing_default_attributes: user_attribute::view(&missing_defaults(source)),
     })
 }
 
@@ -77,7 +77,7 @@ fn describe(state: &State, id: SourceId) -> Option<SourceView> {
 pub(crate) fn source_edit(state: &State, source: &SyncSource) -> SourceEdit {
     let reading = source.directory().map(|it| directory_view(state, source, it));
     let mut user_attributes = user_attribute::view(&source.attributes);
-    let removed = missing_defaults(state, source);
+    let removed = missing_defaults(source);
     user_attributes.extend(removed.iter().map(|it| (it.name.to_string(), String::new())));
     SourceEdit {
         name: None,

@@ -66,9 +66,6 @@ impl Admin {
     ) -> Result<(TokenImportReport, Changes), AdminError> {
         let file = read(import)?;
         let is_makers = file.source.is_from_maker();
-        if !is_makers {
-            state.require(|rules| rules.remembers_imports)?;
-        }
         let plan = |hashing| Planner::new(self, state, &file, import, hashing)?.plan();
         let mut planned = plan(PinHashing::default())?;
         let bad = planned.entries.iter().filter(|entry| entry.outcome == EntryOutcome::Bad).count();

@@ -2,7 +2,7 @@
 
 use watchword_api::{self as api, DeviceSpec, TokenRow, parse_key, parse_short_key};
 use watchword_base::clock;
-use watchword_core::command::{AddDevice, Entry, ImportDevice, NewDevice, RecordVersion};
+use watchword_core::command::{Entry, ImportDevice, NewDevice, RecordVersion};
 use watchword_core::factor::{KEY_BYTES_MIN, is_same_key};
 use watchword_core::id::{DeviceId, UserId};
 use watchword_core::mutant::Mutant;
@@ -82,10 +82,7 @@ impl Admin {
         let revives = revives || Mutant::ReviveSecrets.is_active();
         let (user, FileToken { device, mark, .. }) = (user.map(|(id, _)| id), token);
         let mark = ImportMark { was_in_use: false, ..mark };
-        let command = match state.rules().remembers_imports || mark.has_short_key {
-            true => ImportDevice { user, device, mark, pin: None, revives }.into(),
-            false => AddDevice { user, device }.into(),
-        };
+        let command = ImportDevice { user, device, mark, pin: None, revives }.into();
         Ok(if_same_devices(state, user, command))
     }
 
@@ -132,7 +129,7 @@ impl Admin {
 /// A command that counts only while the user has the devices with which its token was compared.
 pub(super) fn if_same_devices(state: &State, user: Option<UserId>, command: Command) -> Command {
     match user {
-        Some(user) => guarded(state, RecordVersion::devices(state, user), command),
+        Some(user) => guarded(RecordVersion::devices(state, user), command),
         None => command,
     }
 }

@@ -39,7 +39,7 @@ impl LoginContext<'_> {
         if self.request.asker == Asker::Client(PORTAL) {
             return self.guards_first_method && !self.user.has_enrolled;
         }
-        self.is_web || (self.request.asker == Asker::Client(CONSOLE) && self.has_smart_lockout)
+        self.is_web || self.request.asker == Asker::Client(CONSOLE)
     }
 
     /// `None`: the user has a method that the client takes, even if it needs a guess budget.
@@ -67,8 +67,7 @@ impl LoginContext<'_> {
             demanded: demanded.clone(),
             grade: rule.needed_grade(),
             waits_until: waits.min(),
-            needs_pass: state.rules().has_recovery
-                && !state.grants(*id).is_empty()
+            needs_pass: !state.grants(*id).is_empty()
                 && !devices().any(|device| state.may_step_up(*id, device, *now)),
         })
     }

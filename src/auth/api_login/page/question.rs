@@ -1,7 +1,7 @@
 //! Asks the holder of a ticket, and takes the answers. One question is open at a time.
 
 use watchword_base::clock;
-use watchword_core::command::{AnswerChallenge, ChallengeReport, ContactFailure};
+use watchword_core::command::{AnswerChallenge, ChallengeReport};
 use watchword_core::id::RequestId;
 use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::login::admission::Entrance;
@@ -156,10 +156,7 @@ impl Logins {
         if open.is_none_or(|open| open.unanswered.user != Some(standing.ticket.user)) {
             return Ok(());
         }
-        let answer = match self.cluster.look(|state| state.rules().ends_tickets) {
-            true => ChallengeReport::Left,
-            false => ChallengeReport::Unreached(ContactFailure::Unanswered),
-        };
+        let answer = ChallengeReport::Left;
         self.propose(AnswerChallenge { challenge, answer, sms: None }.into()).await?;
         Ok(())
     }

@@ -92,9 +92,7 @@ impl Logins {
     /// # Errors
     /// When it cannot be recorded.
     pub async fn end_ticket(&self, ticket: &Ticket) -> Result<(), Error> {
-        if self.cluster.look(|state| state.rules().ends_tickets) {
-            self.propose(EndTicket { ticket: ticket.life }.into()).await?;
-        }
+        self.propose(EndTicket { ticket: ticket.life }.into()).await?;
         Ok(())
     }
 

@@ -4,12 +4,11 @@ use axum::routing::get;
 use watchword_api::{
     FinishUpgrade, NodeRelease, POSTPONEMENT_DAYS_MAX, PostponeUpgrade, Postponement,
     PreviewUpgrade, RekeySpec, ReplaceDataKey, ShowUpgrade, UpgradeEffect, UpgradeEnd,
-    UpgradePreview,
 };
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, Cell, Field, Form, Table, Text, Tone, View, capital, counted, sentence,
+    Action, Actions, Card, Cell, Field, Form, Table, Text, Tone, View,
 };
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
@@ -69,22 +68,10 @@ async fn show(cx: ConsoleRequest) -> PageResult {
 async fn finish_upgrade(cx: ConsoleRequest) -> PageResult {
     let what = "This enables the new features. Afterwards, nodes cannot be rolled back to the previous \
          version.";
-    let realms = cx.call(ShowUpgrade {}).await?.realms;
-    let options = realms.iter().map(|it| {
-        (
-            it.realm.clone(),
-            format!("{} ({})", it.realm, counted(it.sign_ins, "sign-in", "sign-ins")),
-        )
-    });
-    let keep = Field::ticks("keep_realms", "Domain names to keep accepting", options).hint(
-        "Users have recently signed in with these names for their domain. Names that you do not \
-         select will be denied.",
-    );
-    let fields = (!realms.is_empty()).then_some(keep);
-    let form = Form::new(&cx, "Finish upgrade", fields).dangerous().back(PAGE);
+    let form = Form::new(&cx, "Finish upgrade", []).dangerous().back(PAGE);
     let view = View::new("Finish the upgrade?").with_all(consequences(&cx).await?);
     cx.ask(view.with(Card::of(Text::new(what)).with(form)), async {
-        let body = UpgradeEnd { keep_realms: Some(cx.form().ticked("keep_realms")) };
+        let body = UpgradeEnd { keep_realms: None };
         cx.call(FinishUpgrade { body }).await?;
         cx.done(PAGE, "Upgrade complete.")
     })
@@ -105,12 +92,12 @@ async fn postpone_upgrade(cx: ConsoleRequest) -> PageResult {
     .await
 }
 
-async fn consequences(cx: &ConsoleRequest) -> Result<Vec<Card>, PageError> {
+async fn consequences(cx: &ConsoleRequest) -> Result<Option<Card>, PageError> {
     let Some(preview) = cx.call_if_allowed(PreviewUpgrade {}).await? else {
         let text = Text::new("To list these users, you need permission to view users.");
-        return Ok(vec![Card::new("Affected users").with(text)]);
+        return Ok(Some(Card::new("Affected users").with(text)));
     };
-    Ok(effects(&preview.effects).into_iter().chain(losses(&preview)).collect())
+    Ok(effects(&preview.effects))
 }
 
 fn effects(effects: &[UpgradeEffect]) -> Option<Card> {
@@ -123,31 +110,6 @@ fn effects(effects: &[UpgradeEffect]) -> Option<Card> {
         card = card.with(Text::quiet(effect.affected.join(", ")));
     }
     Some(card)
-}
-
-/// `None`: nobody loses access.
-fn losses(preview: &UpgradePreview) -> Option<Card> {
-    let card = Card::new("Users who lose access");
-    if preview.losing_access.is_empty() && preview.unchecked_sources.is_empty() {
-        return None;
-    }
-    let rows = preview.losing_access.iter().map(|loss| {
-        vec![
-            Cell::text(&loss.username),
-            Cell::text(&loss.source),
-            Cell::text(capital(&loss.effect())),
-        ]
-    });
-    let table = Table::new(&["User", "Source", "At the next sync"], rows);
-    let warnings = preview.unchecked_sources.iter();
-    let card =
-        card.with_all(warnings.map(|it| {
-            Text::notice(Tone::Warn, "This list is incomplete.", sentence(&it.warning()))
-        }));
-    if preview.losing_access.is_empty() {
-        return Some(card);
-    }
-    Some(card.with(Text::new(UpgradePreview::EXPLANATION)).with(table))
 }
 
 async fn rekey(cx: ConsoleRequest) -> PageResult {

@@ -4,9 +4,7 @@
 use askama::Template;
 use axum::extract::{Path, Query};
 use serde::Deserialize;
-use watchword_api::{
-    DisputeChange, DisputePreview, DisputeQuery, DisputedChange, Objection, PreviewDispute,
-};
+use watchword_api::{DisputeChange, DisputeQuery, DisputedChange, Objection, PreviewDispute};
 use watchword_sign_in::{MessagePage, Page, PageError, PageResult, Visitor, english, render};
 
 #[derive(Template)]
@@ -66,15 +64,7 @@ async fn preview(
     language: &str,
 ) -> Result<Option<DisputedChange>, PageError> {
     let body = DisputeQuery { link: link.to_owned(), language: language.to_owned() };
-    match visitor.call(PreviewDispute { body }).await {
-        Ok(DisputePreview { change }) => Ok(change),
-        // A node of an earlier release cannot say anything about a link, but takes the objection.
-        Err(PageError::NotFound(_)) => {
-            let (summary, facts, removes) = Default::default();
-            Ok(Some(DisputedChange { summary, facts, removes, blocks: true, guessing: false }))
-        }
-        Err(error) => Err(error),
-    }
+    Ok(visitor.call(PreviewDispute { body }).await?.change)
 }
 
 fn ended(page: Page) -> PageResult {

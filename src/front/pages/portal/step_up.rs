@@ -137,12 +137,7 @@ async fn continued(person: &PortalUser, step: Reassurance) -> Result<Option<Logi
 }
 
 async fn send(person: &PortalUser, body: Reassurance) -> Result<LoginView, PageError> {
-    match person.visitor.call(StepUp { body: body.clone() }).await {
-        Err(error) if error.is_of_earlier_release() => {
-            person.visitor.call(StepUp { body: Reassurance { page: None, ..body } }).await
-        }
-        answer => answer,
-    }
+    person.visitor.call(StepUp { body }).await
 }
 
 async fn go_on(

@@ -176,7 +176,7 @@ impl Handshake {
     fn reply(&mut self, logins: &Logins, step: Step) -> Result<Arc<EapReply>, DropCause> {
         let last = match (step, &self.phase) {
             (Step::Request(message), _) => {
-                let state = state_attribute::write(self.state.to_bytes(), logins);
+                let state = state_attribute::write(self.state.to_bytes());
                 return Ok(Arc::new(EapReply::Challenge { message, state }));
             }
             (Step::Success { packet, .. }, Phase::Running(conversation))

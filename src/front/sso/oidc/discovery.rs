@@ -18,8 +18,7 @@ pub(super) async fn configuration(Extension(sso): Extension<Sso>) -> Result<Json
     let of_sign_in = ["iss", "sub", "aud", "exp", "iat", "auth_time", "nonce", "acr", "amr", "sid"];
     let of_user = STANDARD_CLAIMS.iter().map(|claim| claim.name).chain([EMAIL_VERIFIED]);
     let all_claims: Vec<_> = of_sign_in.into_iter().chain(of_user).collect();
-    let has_signal = sso.logins.look(|state| state.rules().has_attributes);
-    let levels: Vec<_> = Level::offered(has_signal).into_iter().map(Level::name).collect();
+    let levels: Vec<_> = Level::offered(true).into_iter().map(Level::name).collect();
     let languages: Vec<_> = Translation::all().iter().map(|language| language.code).collect();
     Ok(Json(json!({
         "issuer": issuer,

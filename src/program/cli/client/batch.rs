@@ -28,17 +28,7 @@ pub(crate) fn send_batch<O: Operation<Answer = Vec<RowOutcome>>>(
 ) -> Result<Vec<RowOutcome>, Failure> {
     let own_key = RequestId(random::bytes()?).to_string();
     let mut sender = BatchSender { node, batch, warn, failing_since: None };
-    let outcomes = match sender.send(Some(node.idempotency_key().unwrap_or(&own_key))) {
-        // A cluster at feature level 1 refuses the whole batch, because it knows no keys. It still
-        // adds no row twice, but after a retry it reports a row as there already.
-        Err(error)
-            if error.status() == Some(StatusCode::CONFLICT) && node.idempotency_key().is_none() =>
-        {
-            sender.send(None)
-        }
-        Ok(outcomes) if sender.failing_since.is_some() => sender.complete(outcomes),
-        outcomes => outcomes,
-    };
+    let outcomes = sender.send(node.idempotency_key().unwrap_or(&own_key));
     outcomes.map_err(|error| {
         let Failure(reason) = node.explain(&error);
         let advice = sender.failing_since.map(|_| "; run the import again to complete it");
@@ -55,10 +45,10 @@ struct BatchSender<'a, O, W> {
 }
 
 impl<O: Operation<Answer = Vec<RowOutcome>>, W: Fn(&str)> BatchSender<'_, O, W> {
-    fn send(&mut self, key: Option<&str>) -> CallResult<O> {
+    fn send(&mut self, key: &str) -> CallResult<O> {
         let mut pause = PAUSE_MIN;
         loop {
-            let error = match self.node.try_call(self.batch.clone(), key) {
+            let error = match self.node.try_call(self.batch.clone(), Some(key)) {
                 Err(error) if is_transient(&error) => error,
                 result => return result,
             };
@@ -76,15 +66,6 @@ impl<O: Operation<Answer = Vec<RowOutcome>>, W: Fn(&str)> BatchSender<'_, O, W> 
             std::thread::sleep(pause);
             pause = PAUSE_MAX.min(pause * 2);
         }
-    }
-
-    /// Adds the rows that a retry has left out. Nodes before release 0.3 number the changes of a
-    /// retry anew, and so take missing rows for added. Without a key, they add these rows.
-    fn complete(&mut self, outcomes: Vec<RowOutcome>) -> CallResult<O> {
-        let pairs = outcomes.into_iter().zip(self.send(None)?);
-        Ok(pairs
-            .map(|(first, last)| if last == RowOutcome::Added { last } else { first })
-            .collect())
     }
 }
 

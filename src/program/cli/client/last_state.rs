@@ -104,12 +104,12 @@ mod tests {
     fn only_tables_for_people_show_the_last_state_unasked() {
         for (line, expected) in [
             ("user list", LastState::Shown),
-            ("attempts", LastState::Shown),
+            ("sign-ins", LastState::Shown),
             ("members", LastState::Accepted),
             ("members --format json", LastState::Refused),
             ("user show jo --format json", LastState::Refused),
-            ("attempts --csv", LastState::Refused),
-            ("attempts --excel", LastState::Refused),
+            ("sign-ins --csv", LastState::Refused),
+            ("sign-ins --excel", LastState::Refused),
             ("audit --follow", LastState::Refused),
             ("settings get block.days", LastState::Refused),
         ] {

@@ -52,7 +52,7 @@ pub(crate) struct AttemptsArgs {
     #[arg(long)]
     refused: bool,
     /// Show only offline sign-ins
-    #[arg(long = "offline", alias = "alone")]
+    #[arg(long = "offline")]
     alone: bool,
     /// Show event confirmations, such as payment approvals, instead of sign-ins
     #[arg(long)]

@@ -7,7 +7,7 @@ use clap::{Args, CommandFactory};
 use clap_complete::Shell;
 
 use crate::cli::terminal::output::print_exactly;
-use crate::cli::{Arguments, Done, Failure, released_name};
+use crate::cli::{Arguments, Done, Failure};
 
 #[derive(Args)]
 #[command(
@@ -20,7 +20,7 @@ pub(crate) struct CompletionsArgs {
 
 pub(crate) fn completions(args: &CompletionsArgs) -> Done {
     let mut script = Vec::new();
-    let mut program = released_name::beside_documented(Arguments::command());
+    let mut program = Arguments::command();
     clap_complete::generate(args.shell, &mut program, "watchword", &mut script);
     print_exactly(&String::from_utf8_lossy(&script))
 }
@@ -34,10 +34,6 @@ pub(crate) struct ManArgs {
 
 pub(crate) fn man(args: &ManArgs) -> Done {
     let directory = &args.directory;
-    // The released names keep their pages. The documented names come last, so that the program's
-    // own page lists only them.
-    let released = released_name::in_place_of_documented(Arguments::command());
-    clap_mangen::generate_to(released, directory)
-        .and_then(|()| clap_mangen::generate_to(Arguments::command(), directory))
+    clap_mangen::generate_to(Arguments::command(), directory)
         .map_err(|error| Failure::new(format!("cannot write to {}: {error}", directory.display())))
 }

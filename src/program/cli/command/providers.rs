@@ -151,7 +151,7 @@ pub(crate) struct AddHttpArgs {
     json: Option<String>,
     /// Response text that indicates success; may be repeated to accept any of several values
     /// [default: any non-error response]
-    #[arg(long = "success-text", alias = "taken", value_name = "TEXT")]
+    #[arg(long = "success-text", value_name = "TEXT")]
     taken: Vec<String>,
     #[command(flatten)]
     trust: TrustArgs,

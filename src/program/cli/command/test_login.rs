@@ -21,7 +21,7 @@ pub(crate) struct TestLoginArgs {
     /// Username in any supported format; for an LDAP application, the bind name
     user: String,
     /// Use this application's policy
-    #[arg(long = "application", alias = "client", value_name = "NAME")]
+    #[arg(long = "application", value_name = "NAME")]
     client: Option<String>,
     #[command(flatten)]
     node: NodeArgs,

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{apply, apply_and_delete, export, gateway, request};
-use crate::harness::{Outcome as _, Scene, flow, flow_from_level, flow_of_three};
+use crate::harness::{Outcome as _, Scene, flow, flow_of_three};
 
 /// More than fit into one log entry.
 fn many_gateways() -> String {
@@ -17,7 +17,7 @@ fn count(at: &Scene) -> usize {
 
 #[test]
 fn changes_without_a_safe_order_are_made_in_one_entry_or_not_at_all() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         let file = |[one, other]: [&str; 2], [of_a, of_b]: [&str; 2]| {
             format!(
                 "[policies]\np.second_factor = '{one}'\nq.second_factor = '{other}'\n{}{}\
@@ -29,9 +29,6 @@ fn changes_without_a_safe_order_are_made_in_one_entry_or_not_at_all() {
         };
         apply(&at, &file(["any", "none"], ["p", "q"])).await.done();
         let swapped = apply(&at, &file(["none", "any"], ["q", "p"])).await;
-        if !at.is_upgraded() {
-            return assert!(swapped.refused().contains("upgrade --finish"));
-        }
         assert_eq!(swapped.done().changes.len(), 4);
         let revision = |name| at.look(|state| state.client_by_name(name).expect(name).1.revision);
         assert_eq!(revision("a"), revision("b"));

@@ -4,7 +4,7 @@ use watchword_api::{self as api, ClientEdit, ClientProtocol, DryRun, RadiusChang
 
 use super::{apply, apply_and_delete, export, request, summary};
 use crate::admin::owner::appoint;
-use crate::harness::{Outcome as _, Scene, flow, flow_from_level, text, texts};
+use crate::harness::{Outcome as _, Scene, flow, flow_at_both_levels, text, texts};
 
 const API_KEY: &str = "wwk_000102030405060708090a0b0c0d0e0f_key-of-the-nightly-script-0123456789";
 
@@ -90,7 +90,7 @@ async fn assert_refused(at: &Scene, text: &str, record: &str) {
 #[test]
 fn an_unchanged_file_undoes_no_restriction_also_if_the_previous_release_applied_it() {
     for (number, record) in NARROWED.into_iter().enumerate() {
-        flow_from_level(5, async move |at| {
+        flow_at_both_levels(async move |at| {
             company(&at).await;
             narrow(&at, number).await;
             assert_refused(&at, &file(), record).await;
@@ -111,7 +111,7 @@ fn an_unchanged_file_undoes_no_restriction_also_if_the_previous_release_applied_
 
 #[test]
 fn an_unchanged_file_still_corrects_what_was_widened_or_is_harmless() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         company(&at).await;
         appoint(&at, "jo", "helpdesk").await;
         at.set("lockout.minutes", "1").await;
@@ -132,7 +132,7 @@ fn an_unchanged_file_still_corrects_what_was_widened_or_is_harmless() {
 
 #[test]
 fn an_edited_file_widens_access_and_changes_a_key_but_restores_no_removed_group() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         company(&at).await;
         let wider = file()
             .replace("'10.0.0.0/8'", "'10.0.0.0/8', '172.16.0.0/12'")
@@ -164,7 +164,7 @@ fn neither_a_rename_nor_another_file_hides_a_restriction() {
 
 #[test]
 fn a_plan_shows_a_conflict_and_is_applied_exactly_or_not_at_all() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         company(&at).await;
         let edited = file().replace("Example", "Other");
         let plan = async || {

@@ -9,7 +9,7 @@ use watchword_admin::backup_file;
 use watchword_api::{self as api, AlertKind, BackupScheduleSpec};
 
 use super::{assert_mistake, assert_says, follow, owner, send, value};
-use crate::harness::{Outcome as _, Scene, flow, flow_at_both_levels, flow_of_three, minutes};
+use crate::harness::{Outcome as _, Scene, flow, flow_of_three, minutes};
 
 const PASSPHRASE: &str = "correct horse";
 
@@ -203,16 +203,8 @@ fn a_backup_that_fails_or_is_overdue_is_an_alert_at_every_node() {
 }
 
 #[test]
-fn a_schedule_waits_for_the_end_of_an_upgrade() {
-    flow_at_both_levels(async |at| {
-        let scheduled = at.perform(hourly(1, Some(PASSPHRASE))).await;
-        assert_eq!(scheduled.is_ok(), at.is_upgraded());
-    });
-}
-
-#[test]
 fn each_download_is_in_the_audit_but_no_backup_on_the_host() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let mut tab = owner(&at).await;
         for _ in 0..2 {
             tab.open("/backups/download").await;
@@ -225,7 +217,7 @@ fn each_download_is_in_the_audit_but_no_backup_on_the_host() {
         let changes = at.perform(api::ListChanges { query }).await.done().items;
         let downloads = changes.iter().filter(|change| change.action == "backup.download");
         let authors: Vec<_> = downloads.map(|change| &*change.by).collect();
-        assert_eq!(authors, vec!["ann"; if at.is_upgraded() { 2 } else { 0 }]);
+        assert_eq!(authors, vec!["ann"; 2]);
     });
 }
 

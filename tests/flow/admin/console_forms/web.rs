@@ -7,7 +7,7 @@ use watchword_api::{
 };
 
 use super::{assert_mistake, assert_says, follow, form, owner, send, upload, value};
-use crate::harness::{ORIGIN, Outcome as _, Scene, Tab, flow, flow_from_level, text, texts};
+use crate::harness::{ORIGIN, Outcome as _, Scene, Tab, flow, text, texts};
 
 const CALLBACK: &str = "https://wiki.example.org/callback";
 const APP: &str = "00001111-aaaa-2222-bbbb-3333cccc4444";
@@ -239,14 +239,14 @@ fn entra_gets_three_values_to_paste_and_nothing_replaces_its_second_factor() {
 #[test]
 #[ignore = "slow"]
 fn a_web_application_that_is_saved_as_it_is_stays_the_same() {
-    flow_from_level(3, async |at| {
+    flow(async |at| {
         let mut tab = open(&at, "/applications").await;
         let oidc = OidcClientChange {
             redirect_uris: texts(&["https://wiki.example.org/a,b"]),
             default_scopes: texts(&["groups", "profile"]),
             offline_seconds: Some(90),
-            access_token_seconds: at.is_upgraded().then_some(90),
-            attributes: texts(&["ou=fixed:ou=staff"]).filter(|_| at.is_upgraded()),
+            access_token_seconds: Some(90),
+            attributes: texts(&["ou=fixed:ou=staff"]),
             ..OidcClientChange::default()
         };
         at.groups(&["sales", "gone", "Board"]).await;

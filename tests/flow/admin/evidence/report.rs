@@ -8,7 +8,7 @@ use watchword_base::clock;
 use watchword_core::time::Timestamp;
 
 use super::{office, session};
-use crate::harness::{Accepted, Outcome as _, Scene, days, flow, flow_at_levels, minutes, text};
+use crate::harness::{Accepted, Outcome as _, Scene, days, flow, minutes, text};
 
 async fn report(at: &Scene, period: &str) -> PeriodReport {
     let query = PeriodQuery { period: text(period), ..PeriodQuery::default() };
@@ -105,20 +105,6 @@ fn days_follow_the_time_zone_across_daylight_saving_time() {
         let days = report(&at, "2027-03-27..2027-03-29").await.days;
         let counts: Vec<_> = days.iter().map(|day| day.sign_ins).collect();
         assert_eq!(counts, [count(1, 0, 1), count(2, 0, 1), count(1, 0, 1)]);
-    });
-}
-
-#[test]
-fn upgrade_fills_the_totals_from_the_sign_in_log() {
-    flow_at_levels(&[4], async |at| {
-        office(&at).await;
-        let day = today();
-        at.pass(days(2)).await;
-        at.perform(api::FinishUpgrade { body: api::UpgradeEnd::default() }).await.done();
-        at.wait(minutes(1)).await;
-        at.count_totals().await;
-        let counted = at.look(|state| state.totals().counts(0..u32::MAX).count());
-        assert_eq!((counted, report(&at, &day).await.sign_ins), (1, count(1, 0, 1)));
     });
 }
 

@@ -4,7 +4,7 @@ use watchword_api::{self as api, AuditQuery, BlockSpec, NoFields};
 use watchword_core::user::device::Contact;
 
 use super::{ann_as, latest_time, listed, mistake};
-use crate::harness::{Html, Outcome as _, Scene, days, flow, flow_at_both_levels, text, texts};
+use crate::harness::{Html, Outcome as _, Scene, days, flow, text, texts};
 
 async fn count(at: &Scene, action: &str) -> usize {
     let query = AuditQuery { action: text(action), ..AuditQuery::default() };
@@ -146,19 +146,17 @@ fn long_changes_keep_the_audit_light_and_none_is_lost() {
 }
 
 #[test]
-fn tests_of_phones_are_in_the_audit_once_the_upgrade_is_finished() {
-    flow_at_both_levels(async |at| {
+fn tests_of_phones_are_in_the_audit() {
+    flow(async |at| {
         let carrier = at.carrier().await;
         at.user("jo").await;
         at.add_phone("jo", "+442079460123", Contact::Text).await;
         let id = at.view("jo").await.devices.remove(0).id;
         assert!(at.perform(api::TestPhone { id, body: NoFields {} }).await.done().delivered);
         assert_eq!(carrier.requests().len(), 1);
-        if at.is_upgraded() {
-            let mut tab = ann_as(&at, "auditor").await;
-            let rows = listed(&mut tab, "/audit?user=jo").await;
-            assert!(rows[0].ends_with("tested jo’s phone."), "{rows:?}");
-        }
+        let mut tab = ann_as(&at, "auditor").await;
+        let rows = listed(&mut tab, "/audit?user=jo").await;
+        assert!(rows[0].ends_with("tested jo’s phone."), "{rows:?}");
     });
 }
 

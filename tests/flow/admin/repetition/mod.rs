@@ -18,8 +18,8 @@ use watchword_core::id::RequestId;
 use watchword_sim::peer::provider::ProviderRequest;
 
 use crate::harness::{
-    Accepted, Call, Outcome as _, Reply, Scene, days, flow, flow_at_both_levels, flow_of_three,
-    flow_of_three_at_level, minutes,
+    Accepted, Call, Outcome as _, Reply, Scene, days, flow, flow_of_three, flow_of_three_at_level,
+    minutes,
 };
 use script::{Script, lines};
 
@@ -146,8 +146,8 @@ fn a_confirmed_payment_and_an_accepted_login_stay_so() {
 }
 
 #[test]
-fn a_deletion_a_new_name_and_a_login_get_their_answers_before_an_upgrade_is_finished_too() {
-    flow_at_both_levels(async |at| {
+fn a_deletion_a_new_name_and_a_login_get_their_answers_again() {
+    flow(async |at| {
         let jo = at.user("jo").with_hotp().await;
         at.user("mo").await;
         let shop = at.shop_key(&["logins.decide", "users.edit"]).await;
@@ -180,11 +180,11 @@ fn a_node_that_has_not_heard_of_the_feature_level_makes_no_change_again() {
         at.admin(async move |admin| admin.with_context(context).call(edit).await).await.done();
     }
 
-    flow_of_three_at_level(2, async |at| {
-        at.user("jo").await;
+    flow_of_three_at_level(4, async |at| {
         let behind = at.node(2);
         behind.hold_messages();
         at.carry_out(EnableFeature { level: FEATURE_LEVEL }).await;
+        at.user("jo").await;
         edit_on_host(&at).await;
         at.edit_user("jo", |edit| edit.enabled = Some(true)).await.done();
 
@@ -196,7 +196,7 @@ fn a_node_that_has_not_heard_of_the_feature_level_makes_no_change_again() {
 
 #[test]
 fn after_ten_minutes_a_copy_of_an_accepted_login_lets_nobody_in() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let jo = at.user("jo").with_hotp().await;
         let shop = at.shop_key(&["logins.decide"]).await;
         let typed = json!({ "username": "jo", "passcode": jo.passcode(0) }).to_string();

@@ -10,20 +10,18 @@ pub(super) mod web;
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
-use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::{Body, to_bytes};
 use axum::http::header::{AUTHORIZATION, CONTENT_TYPE, COOKIE, LOCATION, SET_COOKIE};
 use axum::http::{HeaderMap, HeaderName, Request, Response};
-use serde_json::{Value, json};
 use tokio::time::Instant;
 use watchword_admin::{Admin, AdminError, Handler};
 use watchword_api::{Operation, SDK_PATH};
 use watchword_base::sender::Sender;
 use watchword_front_pages::{CONSOLE_PATH, PORTAL_PATH};
 
-use super::routers::{Api, Front};
+use super::routers::Front;
 use super::scene::Scene;
 
 /// An answer, and how long the node has taken for it in simulated time.
@@ -42,8 +40,6 @@ pub(crate) enum Pages {
     Portal,
     /// The portal on a host of its own, which sends its changes with idempotency keys.
     PortalInDmz,
-    /// The same, before nodes that read a sign-in as the last release does.
-    PortalOfEarlierNodes,
 }
 
 /// A browser. It keeps cookies and follows redirections.
@@ -157,27 +153,6 @@ impl Browser {
         }
         page
     }
-}
-
-/// `api`, which refuses the steps of a page in the words of the last release.
-pub(super) fn of_earlier_release(api: Arc<Api>) -> Arc<Api> {
-    Arc::new(move |request: Request<Body>, from: Sender| {
-        let api = api.clone();
-        Box::pin(async move {
-            let (head, body) = request.into_parts();
-            let body = to_bytes(body, usize::MAX).await.expect("a body");
-            let fields: Value = serde_json::from_slice(&body).unwrap_or_default();
-            if fields.get("page").is_none() {
-                return api(Request::from_parts(head, Body::from(body)), from).await;
-            }
-            let detail = "the body makes no sense: unknown field `page`";
-            let problem = json!({ "type": "#invalid", "detail": detail, "pointer": "/page" });
-            Response::builder()
-                .status(400)
-                .body(Body::from(problem.to_string()))
-                .expect("an answer")
-        })
-    })
 }
 
 async fn load(answer: impl Future<Output = Response<Body>>) -> Loaded {

@@ -12,7 +12,7 @@ use watchword_core::id::{DirectoryId, ObjectId};
 use watchword_core::sync::{SyncRule, SyncSource};
 use watchword_core::time::Timestamp;
 use watchword_directory::{
-    DirectoryPerson, FullRead, Nesting, PickedGroups, ReadError, ReadMethod, ReadRequest, ReadStep,
+    DirectoryPerson, FullRead, PickedGroups, ReadError, ReadMethod, ReadRequest, ReadStep,
     ReadSummary,
 };
 
@@ -29,8 +29,6 @@ pub(crate) struct Company(Arc<Mutex<Entries>>);
 struct Entries {
     /// Each entry with the number of its last change. `None`: it was deleted.
     by_id: BTreeMap<ObjectId, (u64, Option<DirectoryPerson>)>,
-    /// Those who match their rule only through a distribution group.
-    by_distribution_group: Vec<ObjectId>,
     /// Those whom the service account cannot see.
     hidden: Vec<ObjectId>,
     changes: u64,
@@ -96,11 +94,6 @@ impl Company {
         change(entry.expect("the entry exists"));
     }
 
-    /// Has an entry match its rule only while distribution groups count, and else the next rule.
-    pub(crate) fn nest_by_distribution_group(&self, number: u16) {
-        self.entries().by_distribution_group.push(id(number));
-    }
-
     /// Deletes an entry.
     pub(crate) fn delete(&self, number: u16) {
         self.entries().store(number, None);
@@ -152,14 +145,6 @@ impl PeopleReader for Company {
             let is_read = Some(*change) > since || request.again.contains(id);
             if is_read && !entries.hidden.contains(id) {
                 match person.as_ref().and_then(|person| as_read(person, directory, source)) {
-                    Some(person)
-                        if request.groups.nesting == Nesting::SecurityGroups
-                            && entries.by_distribution_group.contains(id) =>
-                    {
-                        let next = person.rule.map(|place| place + 1);
-                        let rule = next.filter(|place| *place < source.rules.len());
-                        people.push(DirectoryPerson { rule, ..person });
-                    }
                     Some(person) => people.push(person),
                     None => gone.push(*id),
                 }

@@ -66,9 +66,7 @@ impl Scene {
         }
         self.set("app.url", APP_URL).await;
         // Tests count the texts, so the changes that set a test up must send none.
-        if self.world.setup.feature_level >= 3 {
-            self.set("notify.changes_by_others", "0").await;
-        }
+        self.set("notify.changes_by_others", "0").await;
         for provider in providers(self.world.setup.fingerprint()) {
             self.perform(api::PutProvider { body: provider }).await.done();
         }

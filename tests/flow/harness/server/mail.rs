@@ -28,7 +28,7 @@ impl Scene {
         let gateway = GatewaySpec::Smtp {
             address: format!("{HOST}:25"),
             security: Security::None,
-            ehlo_name: self.is_upgraded().then(|| "mfa.example.org".to_owned()),
+            ehlo_name: Some("mfa.example.org".to_owned()),
             oauth: None,
         };
         let body = ProviderSpec {

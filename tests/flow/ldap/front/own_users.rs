@@ -1,8 +1,6 @@
 //! Searches and compares of an application without a directory, as real applications send them.
 
 use watchword_auth::own_directory::{BASE, GROUPS, PEOPLE};
-use watchword_core::command::EnableFeature;
-use watchword_core::format::FEATURE_LEVEL;
 
 use super::{JO, PASSWORD, SVC, add_wiki, looking_up};
 use crate::harness::ldap_message::{
@@ -26,8 +24,8 @@ async fn finds_jo(connection: &mut LdapConnection, base: &str, filter: &[u8]) ->
 }
 
 #[test]
-fn a_lookup_account_finds_one_user_before_and_after_an_upgrade() {
-    flow_from_level(3, async |at| {
+fn a_lookup_account_finds_one_user() {
+    flow(async |at| {
         add_jo(&at).await;
         let mut connection = looking_up(&at).await;
         let (jo, anything, mail) =
@@ -71,29 +69,6 @@ fn a_lookup_account_finds_one_user_before_and_after_an_upgrade() {
             (compare(JO, "userPassword", PASSWORD), 53),
         ] {
             assert_eq!(connection.ask(&request).await.0, code, "{}", request.escape_ascii());
-        }
-    });
-}
-
-#[test]
-fn an_application_from_before_an_upgrade_gets_no_lists_and_no_groups() {
-    flow_of_three_at_level(3, async |at| {
-        add_jo(&at).await;
-        at.carry_out(EnableFeature { level: FEATURE_LEVEL }).await;
-        let plain =
-            watchword_api::LdapClientChange { require_tls: Some(false), ..Default::default() };
-        super::edit_wiki(&at, plain).await;
-        let mut connection = looking_up(&at).await;
-        for (filter, code) in [
-            (or(&[equal("uid", "jo"), equal("uid", "svc")]), 4),
-            (present("objectClass"), 53),
-            (starts_with("uid", "j"), 53),
-            (equal("memberOf", STAFF), 53),
-            (equal("member", JO), 0),
-            (and(&[equal("objectClass", "posixAccount"), equal("uid", "jo")]), 0),
-        ] {
-            let (answer, text) = connection.ask(&search(BASE, 2, &filter, &[])).await;
-            assert!(answer == code && !text.contains(BASE), "{answer}: {text}");
         }
     });
 }

@@ -4,9 +4,7 @@ use serde_json::json;
 use watchword_api::{self as api, InvitationSpec, JobState, NamesEdit, UserState};
 
 use super::{Desk, exists, members, rows, staff};
-use crate::harness::{
-    Outcome as _, days, flow, flow_of_three, flow_of_three_at_level, minutes, text, texts,
-};
+use crate::harness::{Outcome as _, days, flow, flow_of_three, minutes, text, texts};
 
 const KEY: &str = "MFRGGZDFMZTWQ2LKMFRGGZDFMZTWQ2LK";
 const FIRST: &str =
@@ -73,18 +71,6 @@ fn an_update_changes_only_the_attributes_that_have_a_column_and_can_be_undone() 
         assert_eq!(attributes().await, after);
         desk.undo(&updated).await;
         assert_eq!(attributes().await, before);
-    });
-}
-
-#[test]
-fn during_an_upgrade_first_and_last_name_make_only_the_full_name() {
-    flow_of_three_at_level(3, async |at| {
-        let desk = Desk::owner(&at).await;
-        desk.import("username,first_name,last_name\nann,Ann,Koch\n", false).await;
-        let ann = at.view("ann").await;
-        assert_eq!((&*ann.full_name, ann.attributes.len()), ("Ann Koch", 0));
-        let explicit = desk.preview("username,attribute:office\nbob,Rome\n").await;
-        assert_eq!(explicit.counts.refused, 1, "{:?}", rows(&explicit));
     });
 }
 

@@ -174,7 +174,7 @@ fn the_console_leads_to_the_verification_before_a_form_and_then_back() {
 
 #[test]
 fn lockout_at_unfamiliar_locations_is_not_lifted_for_an_unverified_caller() {
-    crate::harness::flow_from_level(4, async |at| {
+    crate::harness::flow(async |at| {
         use crate::harness::{Accepted, Question};
         use watchword_radius::attribute::AttributeType;
 

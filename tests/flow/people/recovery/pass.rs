@@ -6,7 +6,7 @@ use super::{PASSWORD, issue, jo, show};
 use crate::harness::passkey::PAGE;
 use crate::harness::{
     Accepted, Asked, Outcome as _, Question, Rejected, Scene, assert_says, flow, flow_of_three,
-    flow_of_three_at_level, minutes, press, text,
+    minutes, press, text,
 };
 use crate::people::{console, follow};
 use crate::portal::passkey::{enrol_key, with_password};
@@ -134,18 +134,5 @@ fn the_help_desk_is_warned_if_the_portal_checks_no_password_of_the_user() {
         let issued = at.perform(issue(None)).await.done();
         assert!(issued.portal_obstacle.is_some_and(|why| why.contains("no local password")));
         assert_eq!(issued.portal_url, None);
-    });
-}
-
-#[test]
-fn passes_wait_for_the_upgrade() {
-    flow_of_three_at_level(3, async |at| {
-        at.user("jo").with_hotp().await;
-        let refusal = at.perform(issue(None)).await.err().and_then(|error| error.code());
-        assert_eq!(refusal, Some(api::ProblemCode::UpgradeNotFinished));
-        let mut tab = console(&at, "helpdesk", &[]).await;
-        tab.open("/people/named/jo").await;
-        assert_says(&tab, "Replace phone");
-        assert!(!tab.page.text().contains("Recover access"));
     });
 }

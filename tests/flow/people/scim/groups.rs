@@ -5,7 +5,8 @@ use watchword_api::{self as api, AlertCode, SourceState, UserState};
 
 use super::client::ScimClient;
 use crate::harness::{
-    Accepted, Outcome as _, Rejected, Scene, assert_says, flow, flow_from_level, press, text, texts,
+    Accepted, Outcome as _, Rejected, Scene, assert_says, flow, flow_at_both_levels, press, text,
+    texts,
 };
 
 fn idp() -> String {
@@ -54,7 +55,7 @@ async fn alert(at: &Scene, code: AlertCode) -> Option<String> {
 
 #[test]
 fn members_of_an_emptied_group_lose_it_at_once() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         let client = ScimClient::connect(&at, "idp").await;
         let ids = add_users(&client, 2).await;
         let put = format!("PUT /Groups/{}", client.add("/Groups", group("vpn", &ids)).await);
@@ -66,7 +67,7 @@ fn members_of_an_emptied_group_lose_it_at_once() {
 
 #[test]
 fn only_member_of_an_emptied_and_deleted_group_keeps_its_policy_until_approval() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         let client = ScimClient::connect(&at, "idp").await;
         let ids = add_users(&client, 1).await;
         let codes = at.add_codes("u0", 1).await;
@@ -139,7 +140,7 @@ fn a_deleted_group_that_is_in_use_alerts_and_its_name_goes_to_no_other() {
 
 #[test]
 fn members_get_what_the_new_name_of_their_group_is_allowed_or_given() {
-    flow_from_level(3, async |at| {
+    flow(async |at| {
         let client = ScimClient::connect(&at, "idp").await;
         let rules = json!([{ "group": { "name": "it" }, "groups": ["routers"] }, {}]);
         edit(&at, json!({ "rules": rules })).await;
@@ -192,7 +193,7 @@ async fn link(at: &Scene, name: &str) {
 
 #[test]
 fn only_member_of_a_recreated_group_keeps_its_stricter_policy() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         let client = ScimClient::connect(&at, "idp").await;
         let ids = add_users(&client, 1).await;
         let strict = client.add("/Groups", group("admins", &ids)).await;
@@ -214,17 +215,11 @@ fn only_member_of_a_recreated_group_keeps_its_stricter_policy() {
 
 #[test]
 fn group_named_like_an_exempt_local_group_inherits_nothing_until_it_is_linked() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         let client = ScimClient::connect(&at, "idp").await;
         let ids = add_users(&client, 1).await;
         at.groups(&["kiosk"]).await;
         at.client_with("vpn", |it| it.second_factor_of = texts(&["kiosk: none"])).await;
-        if !at.look(|state| state.rules().guards_group_policies) {
-            let refusal = client.expect(409, "POST /Groups", group("kiosk", &ids)).await;
-            assert!(refusal.to_string().contains("would inherit"), "{refusal}");
-            assert!(at.view("u0").await.groups.is_empty());
-            return;
-        }
         client.add("/Groups", group("kiosk", &ids)).await;
         assert_eq!(at.view("u0").await.groups, ["kiosk (idp)"]);
         assert!(alert(&at, AlertCode::GroupLinkPending).await.is_some());

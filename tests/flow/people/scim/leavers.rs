@@ -9,7 +9,7 @@ use super::client::{ScimClient, patch};
 use crate::admin::evidence::session;
 use crate::admin::owner::{PASSWORD, appoint};
 use crate::harness::{
-    Accepted, Outcome as _, Rejected, Scene, assert_says, flow, flow_from_level,
+    Accepted, Outcome as _, Rejected, Scene, assert_says, flow, flow_at_both_levels,
     flow_of_three_at_level, press, text, texts,
 };
 
@@ -34,7 +34,7 @@ async fn standing(at: &Scene) -> (UserState, usize) {
 
 #[test]
 fn fifty_scim_leavers_are_refused_at_once_and_return_with_their_tokens_groups_and_roles() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         let token = at.user("user49").with_hotp().await;
         let vpn = at.client_with("vpn", |it| it.first_factor = text("none")).await;
         let client = ScimClient::connect(&at, "idp").await;
@@ -237,7 +237,7 @@ async fn decide(at: &Scene, same_user: bool) -> usize {
 
 #[test]
 fn namesake_with_the_same_mail_nickname_gets_a_new_account_by_herself() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         let client = ScimClient::connect(&at, "idp").await;
         let john = john_has_left(&client).await;
         client.expect(404, &format!("PUT /Users/{john}"), smith("Jane")).await;

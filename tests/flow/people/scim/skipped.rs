@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use watchword_api::{self as api, UserState};
 
 use super::client::{ScimClient, patch};
-use crate::harness::{Outcome as _, Scene, flow, flow_from_level, flow_of_three_at_level};
+use crate::harness::{Outcome as _, Scene, flow};
 
 /// What the list of skipped entries says about `name`.
 async fn skipped(at: &Scene, name: &str) -> String {
@@ -45,7 +45,7 @@ fn a_stale_or_nested_member_is_skipped_and_listed() {
 
 #[test]
 fn a_member_leaves_whatever_else_the_request_says() {
-    flow_from_level(3, async |at| {
+    flow(async |at| {
         let client = ScimClient::connect(&at, "idp").await;
         let (ann, ben) = (client.add_user("ann").await, client.add_user("ben").await);
         for name in ["g1", "g2"] {
@@ -75,26 +75,6 @@ fn a_member_leaves_whatever_else_the_request_says() {
         assert_eq!(at.view("ben").await.groups, ["vpn"]);
         client.expect(204, &format!("DELETE {path}"), Value::Null).await;
         assert_eq!(skipped(&at, "group vpn").await, "");
-    });
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_member_who_is_in_too_many_groups_is_skipped() {
-    // Later levels allow too many groups for a test.
-    flow_of_three_at_level(3, async |at| {
-        let client = ScimClient::connect(&at, "idp").await;
-        let (ann, busy) = (client.add_user("ann").await, client.add_user("busy").await);
-        for number in 0..64 {
-            let group =
-                json!({ "displayName": format!("g{number}"), "members": members(&[&busy]) });
-            client.add("/Groups", group).await;
-        }
-        let vpn = |id: &str| json!({ "displayName": "vpn", "members": members(&[id]) });
-        let id = client.add("/Groups", vpn(&ann)).await;
-        client.expect(200, &format!("PUT /Groups/{id}"), vpn(&busy)).await;
-        assert!(at.view("ann").await.groups.is_empty());
-        assert!(skipped(&at, "group vpn").await.contains("64 groups"));
     });
 }
 

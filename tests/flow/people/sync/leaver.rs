@@ -9,7 +9,7 @@ use super::{
 };
 use crate::admin::owner::{PASSWORD, appoint};
 use crate::harness::{
-    Accepted, Outcome as _, ReadFault, Rejected, days, flow, flow_from_level, text,
+    Accepted, Outcome as _, ReadFault, Rejected, days, flow, flow_at_both_levels, text,
 };
 
 #[test]
@@ -34,7 +34,7 @@ fn a_read_that_breaks_off_disables_only_those_whom_it_has_read_as_disabled() {
 
 #[test]
 fn fifty_leavers_are_refused_after_the_next_sync_and_return_with_their_methods() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         with_people(&at, 52).await;
         let codes = at.add_codes("p49", 1).await;
         let vpn = at.client_with("vpn", |it| it.first_factor = text("none")).await;
@@ -51,7 +51,7 @@ fn fifty_leavers_are_refused_after_the_next_sync_and_return_with_their_methods()
 
 #[test]
 fn password_reset_in_the_directory_ends_the_session() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         let passcode = Some(at.user("p0").with_password(PASSWORD).with_hotp().await.passcode(0));
         hire(&at, 1);
         add_source(&at, "corp", RuleSpec::default()).await;

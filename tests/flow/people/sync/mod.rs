@@ -9,7 +9,6 @@ mod merger;
 mod relink;
 mod run;
 mod sign_in;
-mod upgrade;
 
 use std::time::Duration;
 

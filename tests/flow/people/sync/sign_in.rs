@@ -5,11 +5,11 @@ use watchword_auth::AppAnswer;
 
 use super::{add_source, run, with_people};
 use crate::adfs::Farm;
-use crate::harness::{Accepted, Outcome as _, Question, Rejected, flow_from_level, text};
+use crate::harness::{Accepted, Outcome as _, Question, Rejected, flow, text};
 
 #[test]
 fn an_email_address_matches_only_as_a_whole() {
-    flow_from_level(3, async |at| {
+    flow(async |at| {
         with_people(&at, 1).await;
         at.company().change(0, |it| it.mail = "administrator@club.example".to_owned());
         run(&at).await;
@@ -48,7 +48,7 @@ fn an_email_address_matches_only_as_a_whole() {
 
 #[test]
 fn part_of_an_email_address_does_not_skip_the_second_factor_as_an_unknown_name() {
-    flow_from_level(3, async |at| {
+    flow(async |at| {
         at.directory(|_, typed| (typed == "horse").then(Vec::new)).await;
         let vpn = at
             .client_with("vpn", |it| {
@@ -69,7 +69,7 @@ fn part_of_an_email_address_does_not_skip_the_second_factor_as_an_unknown_name()
 
 #[test]
 fn an_email_address_still_matches_only_as_a_whole_after_its_user_is_unlinked() {
-    flow_from_level(3, async |at| {
+    flow(async |at| {
         with_people(&at, 2).await;
         at.company().change(0, |it| it.mail = "root@club.example".to_owned());
         run(&at).await;
@@ -92,7 +92,7 @@ fn an_email_address_still_matches_only_as_a_whole_after_its_user_is_unlinked() {
 
 #[test]
 fn a_leaver_is_denied_where_disabled_users_are_exempt() {
-    flow_from_level(3, async |at| {
+    flow(async |at| {
         with_people(&at, 3).await;
         let (codes, app) = (at.add_codes("p0", 2).await, at.app("p0").await);
         let vpn = at.client_with("vpn", |it| it.first_factor = text("none")).await;

@@ -1,12 +1,11 @@
 //! What comes along with a token.
 
-use data_encoding::BASE32_NOPAD;
 use watchword_api::{self as api, AuditQuery, DryRun, PageQuery, TokenImport};
 use watchword_core::factor::{Algorithm, Generator};
 use watchword_sim::cluster_setup::cheap_hash;
 
-use super::{Token, company, export, file, home, import, next_step, outcomes, passcode};
-use crate::harness::{Accepted, Outcome as _, Rejected, flow, flow_at_both_levels, text};
+use super::{Token, company, export, home, import, next_step, outcomes, passcode};
+use crate::harness::{Accepted, Outcome as _, Rejected, flow, text};
 
 const KEY: &[u8] = b"12345678901234567890";
 
@@ -140,20 +139,5 @@ fn a_short_key_comes_only_if_allowed_and_its_owner_is_listed() {
         let listed = at.perform(api::ListShortKeys { query: PageQuery::default() }).await.done();
         let owners: Vec<_> = listed.items.into_iter().map(|found| found.username).collect();
         assert_eq!(owners, [text("ann")]);
-    });
-}
-
-#[test]
-fn an_export_waits_for_the_upgrade_and_a_makers_file_does_not() {
-    flow_at_both_levels(async |at| {
-        at.user("ann").await;
-        let table = format!("serial,hotp_key\n1001,{}\n", BASE32_NOPAD.encode(KEY));
-        assert_eq!(outcomes(&import(&at, file("tokens.csv", &table)).await), ["added"]);
-        let body = export(&[Token::hotp(1, "ann", 0)]);
-        let imported = at.perform(api::ImportTokenFiles { query: DryRun::default(), body }).await;
-        match at.is_upgraded() {
-            true => assert_eq!(outcomes(&imported.done()), ["added"]),
-            false => assert!(imported.refused().contains("finish the upgrade")),
-        }
     });
 }

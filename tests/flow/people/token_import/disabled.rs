@@ -5,7 +5,7 @@ use serde_json::json;
 use watchword_api::TokenImport;
 
 use super::{Token, company, export, file, import, outcomes};
-use crate::harness::{Accepted, Rejected, Scene, flow, flow_from_level};
+use crate::harness::{Accepted, Rejected, Scene, flow, flow_at_both_levels};
 
 fn is_enabled(at: &Scene, name: &str) -> bool {
     at.look(|state| state.named(name).expect(name).1.enabled)
@@ -43,7 +43,7 @@ fn keycloak(disabled: &[&str]) -> TokenImport {
 fn a_disabled_user_is_disabled_with_or_without_a_token_and_no_file_enables_them() {
     let exports: [fn(&[&str]) -> TokenImport; 2] = [freeipa, keycloak];
     for export in exports {
-        flow_from_level(5, async move |at| {
+        flow_at_both_levels(async move |at| {
             company(&at, &["ann", "ben"]).await;
             assert_eq!(
                 outcomes(&import(&at, export(&["ben", "gone"])).await),
@@ -62,7 +62,7 @@ fn a_disabled_user_is_disabled_with_or_without_a_token_and_no_file_enables_them(
 
 #[test]
 fn a_token_that_a_later_file_disables_is_revoked_and_stays_out() {
-    flow_from_level(5, async |at| {
+    flow_at_both_levels(async |at| {
         let vpn = company(&at, &["ann"]).await;
         let token = Token::hotp(1, "ann", 0);
         import(&at, export(std::slice::from_ref(&token))).await;

@@ -15,9 +15,7 @@ use watchword_api as api;
 use watchword_front_pages::{NodeApi, portal};
 use watchword_front_web::in_process_api;
 
-use crate::harness::{
-    Outcome as _, Pages, Scene, Tab, Visit, flow, flow_at_both_levels, flow_of_three, minutes,
-};
+use crate::harness::{Outcome as _, Pages, Scene, Tab, Visit, flow, flow_of_three, minutes};
 use person::Person;
 use script::Case;
 use slip::{REPEATED, SLIPS, Trial};
@@ -39,7 +37,7 @@ async fn slip_at_forms(at: Scene, cases: Vec<Case>) {
         serial += 1;
         Person::new(&at, &carrier, serial).await
     };
-    for case in cases.iter().filter(|case| at.is_upgraded() || !case.needs_upgrade) {
+    for case in &cases {
         let plain = Trial::new(case, person().await).await.plain().await;
         println!("{}: {plain:?}", case.name);
         for slip in SLIPS {
@@ -74,16 +72,6 @@ fn no_slip_at_any_form_does_harm_at_any_node_part_3() {
 #[ignore = "slow"]
 fn no_slip_at_any_form_does_harm_at_any_node_part_4() {
     flow_of_three(async |at| slip_at_forms(at, part(3)).await);
-}
-
-#[test]
-#[ignore = "slow"]
-fn no_slip_at_any_form_does_harm_during_an_upgrade() {
-    flow_at_both_levels(async |at: Scene| {
-        if !at.is_upgraded() {
-            slip_at_forms(at, script::cases()).await;
-        }
-    });
 }
 
 #[test]
@@ -177,14 +165,14 @@ fn a_form_counts_with_other_values_but_not_for_somebody_else() {
 }
 
 #[test]
-fn sessions_and_sign_ins_name_the_browser_once_the_upgrade_is_finished() {
-    flow_at_both_levels(async |at| {
+fn sessions_and_sign_ins_name_the_browser() {
+    flow(async |at| {
         // The second request, which decides, goes through the host in the DMZ.
         let mut tab = signed_in(&at, at.tab(Pages::Portal), "jo").await;
         for page in ["/sessions", "/sign-ins"] {
             tab.open(page).await;
             let text = tab.page.text();
-            assert_eq!(text.contains("Firefox on Windows"), at.is_upgraded(), "{text}");
+            assert!(text.contains("Firefox on Windows"), "{text}");
         }
     });
 }
@@ -203,22 +191,5 @@ fn nobody_is_told_to_cancel_again_a_bypass_that_has_ended() {
         tab.go(filled(&tab, "/sign-in", "username=jo&password=horse")).await;
         let news = tab.page.news();
         assert!(matches!(&news[..], [only] if only.contains("nothing to cancel")), "{news:?}");
-    });
-}
-
-#[test]
-fn people_sign_in_and_verify_themselves_at_nodes_of_the_last_release() {
-    flow_at_both_levels(async |at| {
-        let jo = at.user("jo").with_password("horse").with_hotp().await;
-        let mut browser = at.browser(Pages::PortalOfEarlierNodes);
-        let refused = browser.send("/sign-in", "username=jo&password=guess").await;
-        assert!(refused.text.contains("password is incorrect"), "{refused:?}");
-        assert_eq!(at.view("jo").await.password_failures, 1);
-        browser.sign_in("jo", "horse", &jo.passcode(0)).await;
-        at.pass(minutes(6)).await;
-        browser.send("/confirm?then=pin", "").await;
-        let code = format!("answer={}", jo.passcode(1));
-        let page = browser.send("/confirm/next?then=pin", &code).await;
-        assert!(page.text.contains("Choose a new PIN"), "{page:?}");
     });
 }

@@ -16,7 +16,6 @@ pub(super) struct Case {
     pub(super) too_late: Vec<String>,
     /// Whether what a second tab sends is a request of its own, which counts.
     pub(super) counts_again: bool,
-    pub(super) needs_upgrade: bool,
 }
 
 pub(super) fn cases() -> Vec<Case> {
@@ -35,7 +34,6 @@ pub(super) fn cases() -> Vec<Case> {
             "second-click" => case.second_click.push(rest),
             "too-late" => case.too_late.push(rest),
             "counts-again" => case.counts_again = true,
-            "needs-upgrade" => case.needs_upgrade = true,
             _ => case.steps.push((word, rest)),
         }
     }

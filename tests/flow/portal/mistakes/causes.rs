@@ -8,11 +8,11 @@ use watchword_core::user::device::Contact;
 use watchword_sim::peer::provider::CARRIER;
 
 use super::*;
-use crate::harness::{Outcome as _, approval, flow, flow_at_both_levels, minutes, text};
+use crate::harness::{Outcome as _, approval, flow, minutes, text};
 
 #[test]
 fn a_mistyped_code_stays_in_its_field_and_counts() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let jo = jo_with_token(&at).await;
         let body = api::GrantView { role: "owner".to_owned(), groups: Vec::new() };
         at.perform(api::AddAdministrator { user: "jo".to_owned(), body }).await.done();
@@ -83,7 +83,7 @@ fn no_page_says_whether_the_code_or_the_pin_was_wrong() {
 
 #[test]
 fn a_request_that_was_denied_or_missed_is_sent_again_without_the_password() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         at.user("jo").with_password(PASSWORD).await;
         let app = at.app("jo").await;
         let mut tab = after_password(&at).await;
@@ -128,7 +128,7 @@ fn a_report_of_fraud_ends_the_sign_in() {
 
 #[test]
 fn a_text_survives_a_typo_and_can_be_sent_again() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let carrier = at.carrier().await;
         at.user("jo").with_password(PASSWORD).await;
         at.add_phone("jo", NUMBER, Contact::Text).await;
@@ -195,7 +195,7 @@ fn after_an_hour_or_a_new_password_only_the_name_is_kept() {
 
 #[test]
 fn a_mistake_before_a_change_and_with_a_new_number_costs_one_step() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let carrier = at.carrier().await;
         let jo = jo_with_token(&at).await;
         let mut tab = after_password(&at).await;

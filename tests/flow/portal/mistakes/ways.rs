@@ -3,13 +3,13 @@
 use watchword_core::user::device::Contact;
 
 use super::*;
-use crate::harness::{Outcome as _, flow, flow_at_both_levels, minutes, text};
+use crate::harness::{Outcome as _, flow, minutes, text};
 
 const IN_APP: &str = "Confirm on your phone";
 
 #[test]
 fn a_sheet_of_codes_may_lie_in_another_room() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let jo = jo_with_token(&at).await;
         let app = at.app("jo").await;
         let codes = at.add_codes("jo", 2).await;
@@ -60,7 +60,7 @@ fn the_last_way_of_this_browser_comes_before_the_default_and_the_order() {
 
 #[test]
 fn nobody_has_texts_sent_without_end_by_changing_the_way() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let carrier = at.carrier().await;
         jo_with_token(&at).await;
         at.add_phone("jo", NUMBER, Contact::Text).await;

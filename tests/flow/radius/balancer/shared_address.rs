@@ -12,7 +12,7 @@ use watchword_radius::request::{MessageAuthenticatorRule, Request};
 
 use crate::harness::{
     Accepted, Asked, Nas, Outcome as _, Question, Rejected, SECRET, Scene, flow,
-    flow_at_both_levels, flow_at_levels, text, texts,
+    flow_at_both_levels, text, texts,
 };
 
 const PASSWORD: &str = "correct horse";
@@ -210,17 +210,13 @@ fn one_secret_is_warned_of_also_if_one_range_lies_in_the_other() {
 
 #[test]
 fn clients_that_nothing_tells_apart_are_refused() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         let address = "192.0.2.5";
         let alone = |secret| RadiusChange { secret: text(secret), ..RadiusChange::default() };
         add(&at, "vpn", address, alone(SECRET)).await.done();
         let refused = add(&at, "wifi", address, alone(WIFI_SECRET)).await.refused();
         assert!(refused.contains("mark it as a shared address"), "{refused}");
         let added = add(&at, "wifi", address, by_name(WIFI_SECRET, "wifi-1")).await;
-        if !at.is_upgraded() {
-            let refused = added.refused();
-            return assert!(refused.contains("finish the upgrade"), "{refused}");
-        }
         assert_eq!(added.done().nas_identifiers, ["wifi-1"]);
         let refused = add(&at, "mail", address, by_secret(SECRET)).await.refused();
         assert!(
@@ -236,7 +232,7 @@ fn clients_that_nothing_tells_apart_are_refused() {
 
 #[test]
 fn no_name_in_a_request_lets_a_signing_address_go_unsigned() {
-    flow_at_levels(&[5], async |at| {
+    flow_at_both_levels(async |at| {
         let vpn = at.client("vpn").await;
         edit(&at, "vpn", by_name(SECRET, "east")).await.done();
         add(&at, "west", vpn.address(), by_name(SECRET, "west")).await.done();

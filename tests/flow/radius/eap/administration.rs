@@ -7,13 +7,12 @@ use watchword_radius::attribute::AttributeType;
 
 use super::{PASSWORD, Wifi, told, trusting, upload_certificate};
 use crate::harness::{
-    Accepted, Outcome as _, Question, Rejected, assert_says, flow, flow_at_both_levels, press,
-    text, texts,
+    Accepted, Outcome as _, Question, Rejected, assert_says, flow, press, text, texts,
 };
 
 #[test]
 fn methods_that_cannot_work_are_refused() {
-    flow_at_both_levels(async |at| {
+    flow(async |at| {
         at.client("vpn").await;
         let unknown = at.edit_client("vpn", |it| it.eap = texts(&["tls"])).await.refused();
         assert!(unknown.contains("unknown EAP method \"tls\"; choose peap-mschapv2"), "{unknown}");
@@ -24,7 +23,7 @@ fn methods_that_cannot_work_are_refused() {
         });
         assert!(unchecked.await.refused().contains("never sees the password"));
         let edited = at.edit_client("vpn", |it| it.eap = texts(&["mschapv2"])).await;
-        assert_eq!(edited.is_ok(), at.is_upgraded(), "earlier nodes would pass EAP on");
+        assert!(edited.is_ok());
     });
 }
 

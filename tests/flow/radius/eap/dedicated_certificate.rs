@@ -8,9 +8,7 @@ use watchword_base::clock;
 use watchword_core::client::EapMethod::TtlsPap;
 
 use super::{PASSWORD, Wifi, new_certificate, upload_certificate};
-use crate::harness::{
-    Accepted, Outcome as _, Scene, flow, flow_at_both_levels, flow_of_three, text, texts,
-};
+use crate::harness::{Accepted, Outcome as _, Scene, flow, flow_of_three, text, texts};
 
 async fn assert_accepted_at_each_node(at: &Scene, wifi: &Wifi) {
     at.settle().await;
@@ -44,19 +42,17 @@ fn all_nodes_present_it_until_it_is_replaced_or_removed() {
 }
 
 #[test]
-fn it_needs_a_finished_upgrade_but_no_cluster_certificate() {
-    flow_at_both_levels(async |at| {
+fn it_needs_no_cluster_certificate() {
+    flow(async |at| {
         let (body, _) = new_certificate(|it| it.extended_key_usages.clear());
         let uploaded = at.perform(api::UploadEapCertificate { body }).await;
-        assert_eq!(uploaded.is_ok(), at.is_upgraded(), "earlier nodes would present another");
-        if at.is_upgraded() {
-            at.client("wifi").await;
-            let wifi = at.edit_client("wifi", |it| it.eap = texts(&["ttls-pap"])).await.done();
-            let warnings = wifi.warnings().concat();
-            assert!(warnings.contains("no Server Authentication"), "{warnings}");
-            assert!(!warnings.contains("until a cluster certificate"), "{warnings}");
-            assert!(at.perform(api::ShowCertificate {}).await.done().certificate.is_none());
-        }
+        assert!(uploaded.is_ok());
+        at.client("wifi").await;
+        let wifi = at.edit_client("wifi", |it| it.eap = texts(&["ttls-pap"])).await.done();
+        let warnings = wifi.warnings().concat();
+        assert!(warnings.contains("no Server Authentication"), "{warnings}");
+        assert!(!warnings.contains("until a cluster certificate"), "{warnings}");
+        assert!(at.perform(api::ShowCertificate {}).await.done().certificate.is_none());
     });
 }
 

@@ -99,7 +99,7 @@ fn failures(at: &Scene, cause: &str) -> u64 {
     at.counted(&format!("watchword_eap_failures_total{{cause=\"{cause}\"}}"))
 }
 
-/// What `client requests wifi` says about the requests at this node.
+/// What `application requests wifi` says about the requests at this node.
 async fn told(at: &Scene) -> String {
     let latest = at.perform(api::ShowLatestRequests { name: "wifi".to_owned() }).await.done();
     let lines = latest.events.iter().map(|event| format!("{} {}", event.summary, event.advice));

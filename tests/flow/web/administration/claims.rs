@@ -5,7 +5,7 @@ use watchword_admin::AdminError;
 use watchword_api::{self as api, ClaimsPreview, ClaimsQuery};
 
 use super::{BACK, add, assert_has, edit, entra, oidc, saml};
-use crate::harness::{ORIGIN, Outcome, Scene, flow, flow_from_level, text};
+use crate::harness::{ORIGIN, Outcome, Scene, flow, text};
 
 const METADATA: &str = r#"<EntityDescriptor xmlns="urn:oasis:names:tc:SAML:2.0:metadata" entityID="urn:example:travel">
 <SPSSODescriptor protocolSupportEnumeration="urn:oasis:names:tc:SAML:2.0:protocol">
@@ -50,11 +50,11 @@ fn protocol(kind: &str, fields: Value) -> Value {
 }
 
 #[test]
-fn new_defaults_and_new_settings_wait_for_the_finished_upgrade() {
-    flow_from_level(3, async |at| {
+fn new_applications_get_full_claims_and_the_attributes_of_their_metadata() {
+    flow(async |at| {
         let (wiki, _) = at.add_web_client("wiki", oidc(), |_| {}).await;
         let shown = wiki.oidc.expect("OpenID Connect");
-        let defaults = if at.is_upgraded() { (true, 10) } else { (false, 0) };
+        let defaults = (true, 10);
         assert_eq!((shown.full_claims, shown.refresh_repeat_seconds), defaults);
         let same = json!({
             "full_claims": shown.full_claims, "attributes": [], "group_filter": [], "audience": "",
@@ -68,17 +68,11 @@ fn new_defaults_and_new_settings_wait_for_the_finished_upgrade() {
         let travel = add(&at, spec).await.done();
         assert_has(&travel.warnings().concat(), "requires the attribute costCentre");
         let shown = travel.saml.expect("SAML");
-        if at.is_upgraded() {
-            assert_eq!(changed.done().oidc.expect("OpenID Connect").id_token_seconds, 300);
-            let mapped = ["urn:oid:2.5.4.42=given_name", "urn:example:last=surname"];
-            assert_eq!(shown.attributes, [&api::SAML_ATTRIBUTES_DEFAULT[..], &mapped[..]].concat());
-            assert_eq!(shown.unmapped_attributes, ["costCentre"]);
-            assert_eq!(shown.logout_url, "https://travel.example.org/slo");
-        } else {
-            assert_has(&changed.refused(), "finish the upgrade");
-            assert_eq!(shown.attributes, api::SAML_ATTRIBUTES_DEFAULT);
-            assert_eq!(shown.unmapped_attributes, ["urn:oid:2.5.4.42", "costCentre"]);
-        }
+        assert_eq!(changed.done().oidc.expect("OpenID Connect").id_token_seconds, 300);
+        let mapped = ["urn:oid:2.5.4.42=given_name", "urn:example:last=surname"];
+        assert_eq!(shown.attributes, [&api::SAML_ATTRIBUTES_DEFAULT[..], &mapped[..]].concat());
+        assert_eq!(shown.unmapped_attributes, ["costCentre"]);
+        assert_eq!(shown.logout_url, "https://travel.example.org/slo");
 
         // A newer file must not release more about users.
         edit(&at, "travel", protocol("saml", json!({"attributes": ["uid=username"]}))).await.done();

@@ -4,7 +4,7 @@ use serde_json::json;
 use watchword_api::{self as api, WHOLE_SESSION_SECONDS};
 
 use super::{APP_ID, BACK, TENANT, add, assert_has, edit, entra, oidc};
-use crate::harness::{ORIGIN, Outcome, flow, flow_at_both_levels, text};
+use crate::harness::{ORIGIN, Outcome, flow, text};
 
 const METADATA: &str = r#"<EntityDescriptor xmlns="urn:oasis:names:tc:SAML:2.0:metadata" entityID="urn:example:vpn">
 <SPSSODescriptor protocolSupportEnumeration="urn:oasis:names:tc:SAML:2.0:protocol">
@@ -14,18 +14,9 @@ const METADATA: &str = r#"<EntityDescriptor xmlns="urn:oasis:names:tc:SAML:2.0:m
 </SPSSODescriptor></EntityDescriptor>"#;
 
 #[test]
-fn a_web_application_needs_the_finished_upgrade_and_a_public_address() {
-    flow_at_both_levels(async |at| {
+fn a_web_application_needs_a_public_address() {
+    flow(async |at| {
         let spec = json!({"name": "wiki", "protocol": {"forward-auth": {"sites": ["Wiki.Example.org:443/"]}}});
-        if !at.is_upgraded() {
-            assert_has(&add(&at, spec).await.refused(), "finish the upgrade");
-            let body = api::SigningKeySpec { purpose: api::SigningPurpose::Saml };
-            assert_has(
-                &at.perform(api::AddSigningKey { body }).await.refused(),
-                "finish the upgrade",
-            );
-            return;
-        }
         assert_has(&add(&at, spec.clone()).await.refused(), "require the public URL");
         at.set("app.url", ORIGIN).await;
         assert_eq!(add(&at, spec).await.done().known_by, ["https://wiki.example.org"]);

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use watchword_api::{self as api, BlockSpec, OidcClientChange, PolicyChange};
 
 use super::application::{Application, ISSUER, PKCE, unsigned, verify, with_wiki};
-use crate::harness::{Outcome as _, flow_from_level, minutes, text, texts};
+use crate::harness::{Outcome as _, flow, minutes, text, texts};
 
 const ORDERS: &str = "https://orders.example.org";
 const BILLING: &str = "https://billing.example.org";
@@ -209,13 +209,12 @@ async fn is_active(caller: &Application, token: &str) -> bool {
 
 #[test]
 fn introspection_applies_the_policy_of_the_api() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         let app = Application::wiki(&at).await;
         let shop = shop(&app).await;
         let orders = add_api(&app, "orders", ORDERS).await;
         at.user("fay").in_groups(&["finance"]).await;
         let token = shop.sign_in(&mut at.web_tab(), &[]).await.done().access;
-        let has_evidence = at.look(|state| state.rules().keeps_evidence);
 
         let cases = [
             (json!({"allowed_groups": ["finance"]}), false),
@@ -225,7 +224,7 @@ fn introspection_applies_the_policy_of_the_api() {
             (json!({"second_factor_of": ["staff: app"]}), false),
             (json!({"second_factor_of": ["finance: app"]}), true),
             // Older tokens do not know their address.
-            (json!({"denied_networks": ["192.0.2.0/24"]}), !has_evidence),
+            (json!({"denied_networks": ["192.0.2.0/24"]}), false),
             (json!({"denied_networks": ["203.0.113.0/24"]}), true),
         ];
         for (change, expected) in cases {
@@ -239,7 +238,7 @@ fn introspection_applies_the_policy_of_the_api() {
 
 #[test]
 fn token_without_mfa_is_inactive_at_an_api_that_lists_methods() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         let app = Application::wiki(&at).await;
         let shop = shop(&app).await;
         let orders = add_api(&app, "orders", ORDERS).await;

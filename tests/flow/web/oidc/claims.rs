@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use watchword_api::{self as api, OidcClientChange};
 
 use super::application::{Application, Tokens, with_wiki};
-use crate::harness::{Outcome as _, flow_of_three_at_level, text, texts};
+use crate::harness::{Outcome as _, text, texts};
 use crate::people::scim::client::ScimClient;
 
 const ALL_SCOPES: [(&str, &str); 1] = [("scope", "openid profile email groups")];
@@ -99,23 +99,6 @@ fn an_application_of_an_earlier_release_gets_what_it_got() {
             (oidc.full_claims, oidc.refresh_repeat_seconds) = (Some(false), Some(0));
         });
         assert_as_released(&old.await).await
-    });
-}
-
-#[test]
-#[ignore = "slow"]
-fn nothing_is_new_until_the_upgrade_is_finished() {
-    flow_of_three_at_level(3, async |at| {
-        let app = Application::wiki(&at).await;
-        assert_as_released(&app).await.expect("it is as released");
-
-        // A released node could not read a request that names this level.
-        let claims = r#"{"id_token":{"acr":{"essential":true,"value":"phr"}}}"#;
-        let (mut tab, error) = (at.web_tab(), "unmet_authentication_requirements");
-        app.gets_error(&mut tab, &[("claims", claims)], error).await.expect("it is unknown");
-        let found = app.call("GET", "/.well-known/openid-configuration", &[], &[]).await.body;
-        let known = json!(["urn:watchword:acr:2fa", "urn:watchword:acr:1fa"]);
-        assert_eq!(found["acr_values_supported"], known);
     });
 }
 

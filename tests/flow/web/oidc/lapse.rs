@@ -1,11 +1,11 @@
-//! Tokens end with their reason, as far as a node can see to that at feature level 4, and across an upgrade.
+//! Tokens end with their reason.
 
 use std::time::Duration;
 
-use watchword_api::{self as api, OidcClientChange, UpgradeEnd};
+use watchword_api::OidcClientChange;
 
 use super::application::{Application, PASSWORD, Tokens};
-use crate::harness::{Outcome as _, Scene, days, flow_at_levels, minutes, texts};
+use crate::harness::{Outcome as _, Scene, days, flow, minutes, texts};
 
 const OFFLINE: [(&str, &str); 1] = [("scope", "openid offline_access")];
 
@@ -32,15 +32,9 @@ async fn refresh(app: &Application, tokens: &mut Tokens) -> bool {
     true
 }
 
-async fn finish_upgrade(at: &Scene) {
-    if !at.is_upgraded() {
-        at.perform(api::FinishUpgrade { body: UpgradeEnd::default() }).await.done();
-    }
-}
-
 #[test]
-fn inactivity_ends_idle_tokens_and_an_upgrade_keeps_those_in_use() {
-    flow_at_levels(&[4], async |at| {
+fn inactivity_ends_idle_tokens_and_keeps_those_in_use() {
+    flow(async |at| {
         let busy = wiki(&at).await;
         let idle = busy.for_new_user("kim").await;
         let mut busy_tokens = sign_in(&busy).await;
@@ -52,7 +46,6 @@ fn inactivity_ends_idle_tokens_and_an_upgrade_keeps_those_in_use() {
         }
         assert!(!refresh(&idle, &mut idle_tokens).await);
 
-        finish_upgrade(&at).await;
         assert!(refresh(&busy, &mut busy_tokens).await);
         sign_in(&busy).await;
     });
@@ -60,7 +53,7 @@ fn inactivity_ends_idle_tokens_and_an_upgrade_keeps_those_in_use() {
 
 #[test]
 fn using_an_access_token_is_activity() {
-    flow_at_levels(&[], async |at| {
+    flow(async |at| {
         let app = wiki(&at).await;
         let access_token_seconds = Some(24 * 3_600);
         app.edit(OidcClientChange { access_token_seconds, ..OidcClientChange::default() }).await;
@@ -79,7 +72,7 @@ fn using_an_access_token_is_activity() {
 
 #[test]
 fn a_token_that_was_refused_stays_revoked_when_its_user_rejoins_the_group() {
-    flow_at_levels(&[4], async |at| {
+    flow(async |at| {
         let app = wiki(&at).await;
         at.edit_client("wiki", |it| it.groups = texts(&["staff"])).await.done();
         let mut tokens = sign_in(&app).await;
@@ -92,7 +85,7 @@ fn a_token_that_was_refused_stays_revoked_when_its_user_rejoins_the_group() {
 
 #[test]
 fn access_token_expires_with_its_bypass() {
-    flow_at_levels(&[], async |at| {
+    flow(async |at| {
         let app = wiki(&at).await;
         at.bypass("jo", Some(100)).await.done();
         let mut tab = at.web_tab();
@@ -106,7 +99,7 @@ fn access_token_expires_with_its_bypass() {
 
 #[test]
 fn a_token_from_a_bypass_does_not_last_for_days() {
-    flow_at_levels(&[4], async |at| {
+    flow(async |at| {
         let app = wiki(&at).await;
         at.bypass("jo", Some(600)).await.done();
         let mut tab = at.web_tab();
@@ -116,7 +109,7 @@ fn a_token_from_a_bypass_does_not_last_for_days() {
         at.pass(minutes(9)).await;
         assert!(refresh(&app, &mut tokens).await);
         at.pass(minutes(2)).await;
-        assert_eq!(refresh(&app, &mut tokens).await, !at.is_upgraded());
+        assert!(!refresh(&app, &mut tokens).await);
         at.pass(minutes(12 * 60)).await;
         assert!(!refresh(&app, &mut tokens).await);
     });

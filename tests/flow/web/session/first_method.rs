@@ -10,7 +10,7 @@ use watchword_core::command::EnableFeature;
 use super::enrolment::add_authenticator;
 use super::*;
 use crate::harness::{
-    ORIGIN, Outcome as _, flow, flow_at_levels, flow_of_three, flow_of_three_at_level, minutes,
+    ORIGIN, Outcome as _, flow, flow_at_both_levels, flow_of_three, flow_of_three_at_level, minutes,
 };
 
 const REQUEST: &str = "Email me an invitation";
@@ -229,7 +229,7 @@ fn upgrade_closes_default_enrolment_and_keeps_a_chosen_period() {
 
 #[test]
 fn invitation_code_alone_enrols_the_app_only_for_a_user_without_a_password() {
-    flow_at_levels(&[5], async |at| {
+    flow_at_both_levels(async |at| {
         newcomer(&at, "jo").await;
         with_token(&at, "sam").await;
         for name in ["guest", "late"] {

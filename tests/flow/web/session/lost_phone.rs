@@ -4,7 +4,7 @@ use watchword_api::PORTAL_PAGE;
 use watchword_core::user::device::Contact;
 
 use super::*;
-use crate::harness::{Outcome as _, ProviderLog, flow, flow_at_levels};
+use crate::harness::{Outcome as _, ProviderLog, flow, flow_at_both_levels};
 
 const NUMBER: &str = "+442079460123";
 const SIM_WARNING: &str = "Whoever has your SIM card";
@@ -17,7 +17,7 @@ async fn sign_in_by_sms(tab: &mut WebTab, address: &str, carrier: &ProviderLog, 
 
 #[test]
 fn lost_phone_is_signed_out_although_its_number_stays() {
-    flow_at_levels(&[5], async |at| {
+    flow_at_both_levels(async |at| {
         let carrier = at.carrier().await;
         at.user("jo").with_password(PASSWORD).await;
         at.add_phone("jo", NUMBER, Contact::Text).await;

@@ -9,10 +9,7 @@ use watchword_core::user::device::Contact;
 use super::*;
 use crate::harness::authenticator::{Authenticator, Maker};
 use crate::harness::passkey::PAGE;
-use crate::harness::{
-    Outcome as _, ProviderLog, assert_says, days, flow, flow_from_level, flow_of_three_at_level,
-    press,
-};
+use crate::harness::{Outcome as _, ProviderLog, assert_says, days, flow, press};
 
 const MODEL: [u8; 16] = [0xab; 16];
 
@@ -195,23 +192,6 @@ fn the_form_of_a_policy_requires_a_passkey_and_warns_of_missing_roots() {
 }
 
 #[test]
-fn passkeys_are_graded_only_after_the_upgrade() {
-    flow_of_three_at_level(3, async |at| {
-        at.set("app.url", PAGE).await;
-        at.user("jo").with_password(PASSWORD).await;
-        Authenticator::device_bound(1).enrol(&at, &at.sign_in(at_portal("jo")).await).await;
-        let passkey = at.view("jo").await.devices.remove(0).passkey.expect("a passkey");
-        assert_eq!((passkey.grade, passkey.syncable), (PasskeyGrade::Any, None));
-        let strict = |it: &mut PolicyChange| it.passkeys = Some(PasskeyGrade::DeviceBound);
-        let refusals = [
-            at.perform(Maker::new().trust()).await.refused(),
-            at.edit_client("portal", strict).await.refused(),
-        ];
-        assert!(refusals.iter().all(|refusal| refusal.contains("level 4")), "{refusals:?}");
-    });
-}
-
-#[test]
 fn more_than_sixteen_attestation_roots_are_trusted() {
     flow(async |at| {
         for count in 1..=20 {
@@ -222,26 +202,18 @@ fn more_than_sixteen_attestation_roots_are_trusted() {
 
 #[test]
 fn passkey_that_becomes_synced_works_except_where_it_must_be_device_bound() {
-    flow_from_level(4, async |at| {
+    flow(async |at| {
         at.set("app.url", PAGE).await;
         at.user("jo").with_password(PASSWORD).await;
         let before = Authenticator::device_bound(1);
         let after = Authenticator::synced(1);
         at.open_enrolment().await;
         before.enrol(&at, &at.sign_in(at_portal("jo")).await).await;
-        if !at.is_upgraded() {
-            assert!(by_passkey(&at, at_portal("jo"), after).await.is_some());
-        }
         let payroll =
             Application::add(&at, "payroll", |it| it.passkeys = Some(PasskeyGrade::DeviceBound))
                 .await;
         assert!(opens(&at, &payroll, before).await);
         assert!(!opens(&at, &payroll, after).await);
-        if !at.is_upgraded() {
-            let session = by_passkey(&at, at_portal("jo"), after).await;
-            assert_eq!(session, None, "the state cannot record the change yet");
-            return;
-        }
         let reason = at.attempts().await.pop().expect("a sign-in").reason_code;
         assert_eq!(reason, Some(api::ReasonCode::PasskeySynced));
         assert_eq!(at.view("jo").await.passcode_failures, 0);

@@ -1,6 +1,6 @@
 //! What the manual promises: who gets in, with what, and for how long a grant works.
 //!
-//! It follows `docs/reference/access.md`, `docs/web/overview.md` and `docs/reference/roles.md`. It must never
+//! It follows `docs/access`, `docs/web/overview.md` and `docs/reference/roles.md`. It must never
 //! call the product's access functions or read the node's state, or it would share their mistakes.
 
 mod campaign;

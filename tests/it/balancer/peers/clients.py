@@ -32,7 +32,7 @@ class Client:
 
     def recorded(self):
         """The client and the address of each attempt of its user."""
-        return {(one["client"], one["remote"]) for one in shown("attempts", "--user", self.user, "--limit", "1000")}
+        return {(one["client"], one["remote"]) for one in shown("sign-ins", "--user", self.user, "--limit", "1000")}
 
 
 class Gateway(Client):
@@ -63,7 +63,7 @@ class Radsec(Client):
         run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=gateway",
             "-addext", "basicConstraints=CA:FALSE", "-keyout", "gateway.key", "-out", "gateway.pem")
         digest = run("openssl", "x509", "-in", "gateway.pem", "-noout", "-fingerprint", "-sha256").split("=")[1].strip()
-        cli("client", "add", "radsec", self.name, "--fingerprint", digest, "--first-factor", "none")
+        cli("application", "add", "radsec", self.name, "--fingerprint", digest, "--first-factor", "none")
         self.tls = ssl.create_default_context(cafile=AUTHORITY)
         self.tls.load_cert_chain("gateway.pem", "gateway.key")
 
@@ -82,7 +82,7 @@ class Radsec(Client):
 class Ldap(Client):
     def __init__(self, address=HERE):
         super().__init__("ldap")
-        cli("client", "add", "ldap", self.name, "--address", address)
+        cli("application", "add", "ldap", self.name, "--address", address)
 
     def log_in(self):
         run("ldapwhoami", "-x", "-H", f"ldaps://{NAME}", "-D", f"uid={self.user},ou=people,dc=watchword", "-w", self.both_factors())
@@ -93,7 +93,7 @@ class Https(Client):
 
     def __init__(self, address=HERE):
         super().__init__("https")
-        cli("client", "add", "privacyidea", self.name, "--address", address)
+        cli("application", "add", "privacyidea", self.name, "--address", address)
         self.key = re.search(r"wwk_\S+", cli("key", "add", self.name))[0]
 
     def log_in(self):

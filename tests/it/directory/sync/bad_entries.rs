@@ -20,7 +20,7 @@ fn two_people_with_one_mail_address_both_log_in_by_their_own_names() {
         node.add_client("vpn", "127.0.0.1", &["--first-factor", source.name]);
         lab.admin.modify(BOB, "replace", "mail", "a.adams@example.org");
         assert_eq!(counts(&source.run()), [3, 0, 0]);
-        let listed = source.cli("passed-over", &[]).json();
+        let listed = source.cli("skipped", &[]).json();
         println!("{listed}");
         assert_eq!(names(&listed), ["bob"]);
         assert!(text(&listed["people"][0]["detail"]).contains("a.adams@example.org"), "{listed}");
@@ -60,7 +60,7 @@ fn names_come_in_every_script() {
             "dn: CN=PC1,{CONTRACTORS}\nobjectClass: computer\nsAMAccountName: PC1$\n\n\
              dn: CN=Supplier,{CONTRACTORS}\nobjectClass: contact\nmail: supplier@example.org\n"
         ));
-        let source = Source::lab(&node, &lab, "reader").add_rule(&["--unit", "Contractors"]);
+        let source = Source::lab(&node, &lab, "reader").add_rule(&["--ou", "Contractors"]);
         let after = source.run();
         assert_eq!((counts(&after), &after["passed_over"]), ([8, 0, 0], &0.into()), "{after}");
         node.add_client("vpn", "127.0.0.1", &["--first-factor", source.name]);
@@ -97,7 +97,7 @@ fn phone_numbers_are_read_as_people_write_them() {
         }
         let source = Source::lab(&node, &lab, "reader");
         source.cli("edit", &["--country", "DE"]).done();
-        source.add_rule(&["--unit", "Contractors", "--phone", "mobile"]);
+        source.add_rule(&["--ou", "Contractors", "--phone", "mobile"]);
         assert_eq!(counts(&source.run()), [11, 0, 0], "a bad number keeps nobody out");
         for (number, (written, read)) in phones.iter().enumerate() {
             assert_eq!(
@@ -106,8 +106,8 @@ fn phone_numbers_are_read_as_people_write_them() {
                 "{written}"
             );
         }
-        println!("{}", source.printing("passed-over", &[]).done());
-        assert_eq!(names(&source.cli("passed-over", &[]).json()), ["caller8", "caller9"]);
+        println!("{}", source.printing("skipped", &[]).done());
+        assert_eq!(names(&source.cli("skipped", &[]).json()), ["caller8", "caller9"]);
 
         // A slip in the directory takes no method away.
         lab.admin.modify(&format!("CN=caller0,{CONTRACTORS}"), "replace", "mobile", "see desk");
@@ -123,7 +123,7 @@ fn rules_follow_renamed_units_and_groups_and_a_deleted_group_fails_the_run() {
         let (lab, node) = (Domain::lab(), Node::start());
         let source = Source::lab(&node, &lab, account)
             .add_rule(&["--group", "Pilot"])
-            .add_rule(&["--unit", "Contractors"]);
+            .add_rule(&["--ou", "Contractors"]);
         assert_eq!(counts(&source.run()), [4, 0, 0]);
         let (early, external) = (format!("CN=Early,{STAFF}"), format!("OU=External,{STAFF}"));
         lab.admin.rename("CN=Pilot,OU=Groups,DC=lab,DC=test", &early);
@@ -183,7 +183,7 @@ fn a_referral_is_reported_and_gets_no_password() {
     let source = Source::openldap(&node, &slapd.ldaps, &certificates).add_rule(&["--everybody"]);
     let after = source.run();
     assert_eq!(counts(&after), [3, 0, 0]);
-    let reported = format!("{} {}", after["last_run"], source.cli("passed-over", &[]).json());
+    let reported = format!("{} {}", after["last_run"], source.cli("skipped", &[]).json());
     assert!(reported.contains(&address.to_string()), "{reported}");
     elsewhere.set_nonblocking(true).expect("is set");
     assert!(elsewhere.accept().is_err(), "nobody has connected");

@@ -23,7 +23,7 @@ impl Front {
 
     /// Adds a client that lets unknown users pass, so that every mistake about a name shows.
     fn add_client(&self, more: &[&str]) {
-        let add = ["client", "add", "ldap", "wiki", "--address", "127.0.0.1"];
+        let add = ["application", "add", "ldap", "wiki", "--address", "127.0.0.1"];
         self.node.cli(&[&add[..], &["--require-user-match", "no"], more].concat()).done();
     }
 
@@ -98,7 +98,7 @@ fn a_linked_user_and_a_lookup_account_are_known_by_their_entries_and_not_by_thei
     let certificates = Certificates::new();
     let (slapd, front) = (Slapd::company(&certificates, 0, ""), Front::start(&certificates));
     let source = Source::openldap(&front.node, &slapd.ldaps, &certificates);
-    source.add_rule(&["--unit", "example.org/people"]).run();
+    source.add_rule(&["--ou", "example.org/people"]).run();
     give_token(&front.node, "alice");
     front.add_client(&["--lookup-account", "carol"]);
     // From here on, Watchword hears of no change.

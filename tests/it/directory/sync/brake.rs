@@ -21,7 +21,7 @@ fn fifty_leavers_of_a_domain_are_refused_at_once_and_return_with_their_tokens() 
     in_namespaces(|| {
         let (lab, node) = (Domain::lab(), Node::start());
         let source = Source::lab(&node, &lab, "reader");
-        source.add_rule(&["--unit", "Staff", "--phone", "mobile", "--give-group", "vpn"]).run();
+        source.add_rule(&["--ou", "Staff", "--phone", "mobile", "--assign-group", "vpn"]).run();
         node.add_client("vpn", "127.0.0.1", &["--first-factor", source.name]);
         give_token(&node, "alice");
 

@@ -38,7 +38,7 @@ fn a_server_gets_no_password_before_it_is_trusted_and_then_tells_the_rest() {
         list(&found.json()).iter().map(|entry| entry["path"].clone()).collect()
     };
     assert_eq!(paths("groups", "ERING eng"), ["example.org/groups/engineering"]);
-    assert_eq!(paths("units", ""), ["example.org", "example.org/groups", "example.org/people"]);
+    assert_eq!(paths("ous", ""), ["example.org", "example.org/groups", "example.org/people"]);
     assert_eq!(paths("groups", "*"), [""; 0]);
 }
 
@@ -47,7 +47,7 @@ fn a_password_is_checked_at_the_linked_entry_and_never_at_a_namesakes() {
     let certificates = Certificates::new();
     let (slapd, node) = (Slapd::company(&certificates, 0, ""), Node::start());
     let source = Source::openldap(&node, &slapd.ldaps, &certificates);
-    source.add_rule(&["--unit", "example.org/people"]).run();
+    source.add_rule(&["--ou", "example.org/people"]).run();
     node.add_client("vpn", "127.0.0.1", &["--first-factor", source.name]);
     give_token(&node, "alice");
 

@@ -16,7 +16,7 @@ use crate::harness::{
 /// as many as a full run reads.
 fn add_staff(source: Source<'_>, relay: &TcpRelay) -> usize {
     let before = relay.bytes();
-    source.add_rule(&["--unit", "Staff", "--phone", "mobile"]);
+    source.add_rule(&["--ou", "Staff", "--phone", "mobile"]);
     relay.bytes() - before
 }
 
@@ -97,7 +97,7 @@ fn a_controller_that_hangs_holds_up_neither_administrators_nor_another_domain() 
         let bytes = add_staff(source, &relay);
         let trusting = ["--fingerprint", other.fingerprint.as_str()];
         let second = Source::domain(&node, "other.test", "reader", &trusting);
-        second.add_rule(&["--unit", "Staff"]);
+        second.add_rule(&["--ou", "Staff"]);
         source.run();
         relay.set(Some(RelayFault::HangAfter(bytes / 2)));
         source.cli("run", &["--full", "--no-wait"]).done();

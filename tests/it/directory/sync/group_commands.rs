@@ -23,7 +23,7 @@ fn groups_are_picked_converted_and_repaired() {
         .apply(&format!("dn: ou=west,{GROUPS}\nobjectClass: organizationalUnit\nou: west\n"));
     add_sales(&format!("cn=sales,ou=west,{GROUPS}"), "bob");
     let source = Source::openldap(&node, &slapd.ldaps, &certificates);
-    source.add_rule(&["--group", "vpn", "--give-group", "vpn"]).add_rule(&["--everybody"]).run();
+    source.add_rule(&["--group", "vpn", "--assign-group", "vpn"]).add_rule(&["--everybody"]).run();
     let sync = |groups: &[&str]| {
         node.cli(&[&["group", "sync", source.name, "--format", "json"][..], groups].concat())
     };

@@ -17,7 +17,7 @@ fn come_change_and_go(config: &str, method: &str) {
     let certificates = Certificates::new();
     let (slapd, node) = (Slapd::company(&certificates, 2, config), Node::start());
     let source = Source::openldap(&node, &slapd.ldaps, &certificates);
-    source.add_rule(&["--group", "vpn", "--give-group", "remote", "--phone", "mobile"]);
+    source.add_rule(&["--group", "vpn", "--assign-group", "remote", "--phone", "mobile"]);
     let preview = source.cli("preview", &[]).json();
     assert_eq!(names(&preview["added"]), ["alice", "bob", "person0000", "person0001"]);
     assert_eq!(counts(&source.run()), [4, 0, 0]);

@@ -43,7 +43,7 @@ fn users_who_exist_are_linked_at_the_first_run_and_never_later() {
         lab.admin.modify(PILOT, "add", "member", ERIN);
         source.run();
         assert!(node.user("erin")["source"].is_null());
-        assert_eq!(names(&source.cli("passed-over", &[]).json()), ["erin"]);
+        assert_eq!(names(&source.cli("skipped", &[]).json()), ["erin"]);
         source.cli("run", &["--link"]).done();
         assert_eq!(node.user("erin")["source"]["entry"], ERIN);
     });
@@ -95,7 +95,7 @@ fn a_new_name_or_unit_keeps_methods_pin_and_history() {
         }
         assert_eq!(after["source"]["entry"], married);
         node.cli(&["user", "show", "alice"]).refused();
-        let history = node.cli(&["attempts", "--user", "abaker", "--format", "json"]).json();
+        let history = node.cli(&["sign-ins", "--user", "abaker", "--format", "json"]).json();
         assert_eq!(list(&history).len(), 1, "{history}");
 
         // Two people swap their names between two runs.
@@ -189,13 +189,13 @@ fn no_run_removes_the_last_owner() {
     in_namespaces(|| {
         let (lab, node) = (Domain::lab(), Node::start());
         let source = pilot(&node, &lab, "reader");
-        node.cli(&["client", "edit", "console", "--first-factor", source.name]).done();
+        node.cli(&["application", "edit", "console", "--first-factor", source.name]).done();
         for name in ["alice", "bob"] {
             node.cli(&["admin", "add", name, "--role", "owner"]).done();
         }
         lab.admin.modify(PILOT, "replace", "member", CAROL);
         source.run();
-        let stays = source.cli("passed-over", &[]).json();
+        let stays = source.cli("skipped", &[]).json();
         assert!(text(&stays["people"][0]["detail"]).contains("owner"), "{stays}");
         let owner = text(&stays["people"][0]["username"]);
         let other = if owner == "alice" { "bob" } else { "alice" };
@@ -243,9 +243,9 @@ fn two_domains_work_side_by_side_and_a_move_between_them_keeps_the_user() {
         let first = pilot(&node, &lab, "reader");
         let trusting = ["--fingerprint", other.fingerprint.as_str()];
         let second = Source::domain(&node, "other.test", "reader", &trusting);
-        assert_eq!(counts(&second.add_rule(&["--unit", "Staff"]).run()), [2, 0, 0]);
+        assert_eq!(counts(&second.add_rule(&["--ou", "Staff"]).run()), [2, 0, 0]);
         let both = ["--first-factor", "lab.test,other.test"];
-        node.cli(&[&["client", "edit", "vpn"], &both[..]].concat()).done();
+        node.cli(&[&["application", "edit", "vpn"], &both[..]].concat()).done();
         assert_eq!(node.user("OTHER\\alice")["full_name"], "Alice Archer");
         assert_eq!(node.user("LAB\\alice")["full_name"], "Alice Adams");
         assert!(logs_in(&node, "LAB\\alice", "alice", 0), "{:?}", node.attempts());

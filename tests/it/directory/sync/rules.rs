@@ -18,10 +18,10 @@ fn the_first_rule_that_matches_wins_and_a_change_shows_whom_it_affects() {
     for_each_account(|account| {
         let (lab, node) = (Domain::lab(), Node::start());
         let source = Source::lab(&node, &lab, account)
-            .add_rule(&["--group", "On Call", "--nested=no", "--give-group", "on-call"])
-            .add_rule(&["--group", "VPN Users", "--give-group", "vpn", "--phone", "mobile"])
+            .add_rule(&["--group", "On Call", "--nested=no", "--assign-group", "on-call"])
+            .add_rule(&["--group", "VPN Users", "--assign-group", "vpn", "--phone", "mobile"])
             .add_rule(&["--filter", "(sn=Evans)", "--language", "de", "--method", "passcode"])
-            .add_rule(&["--unit", "Staff", "--give-group", "staff"]);
+            .add_rule(&["--ou", "Staff", "--assign-group", "staff"]);
         let first = source.run();
         assert_eq!(people_by_rule(&first), [21, 1_603, 1, 375], "{first}");
         assert_eq!(first["last_run"]["added"], 2_000);

@@ -39,7 +39,7 @@ fn a_domain_an_account_and_its_password_are_enough() {
         assert!(text(&connected["found"]["servers"][0]["server"]).contains("dc1.lab.test"));
         assert!(connected["directory"].to_string().contains("DC=lab,DC=test"), "{connected}");
         for client in ["portal", "console"] {
-            let shown = node.cli(&["client", "show", client]).done();
+            let shown = node.cli(&["application", "show", client]).done();
             assert!(shown.contains("lab.test"), "{shown}");
         }
 
@@ -48,7 +48,7 @@ fn a_domain_an_account_and_its_password_are_enough() {
             list(&found.json()).iter().map(|entry| entry["dn"].clone()).collect()
         };
         assert_eq!(picked("groups", "vpn"), ["CN=VPN Users,OU=Groups,DC=lab,DC=test"]);
-        assert_eq!(picked("units", "sales"), ["OU=Sales,OU=Staff,DC=lab,DC=test"]);
+        assert_eq!(picked("ous", "sales"), ["OU=Sales,OU=Staff,DC=lab,DC=test"]);
         let source = node.cli(&["sync", "add", "lab.test", "--format", "json"]).json();
         assert_eq!(source["directory"]["preset"], "active-directory");
     });

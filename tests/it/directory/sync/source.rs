@@ -182,7 +182,7 @@ pub(super) fn text(value: &Value) -> &str {
 /// Gives a user a token with the key for that name.
 #[track_caller]
 pub(super) fn give_token(node: &Node, user: &str) {
-    node.cli(&["device", "add", user, "hotp", "--key", KEY.of(user).0]).done();
+    node.cli(&["method", "add", user, "hotp", "--key", KEY.of(user).0]).done();
 }
 
 /// Whether a RADIUS login with the password of `account` in the domain and this passcode of its token

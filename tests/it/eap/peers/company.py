@@ -17,7 +17,7 @@ class Company:
         print("the nodes run")
         self.upload_certificate()
         self.directory = directory(self.nodes)
-        self.nodes.cli("client", "add", "radius", "gateway", "--address", BALANCER, "--secret-file", write("secret", SECRET),
+        self.nodes.cli("application", "add", "radius", "gateway", "--address", BALANCER, "--secret-file", write("secret", SECRET),
                        "--first-factor", self.directory.name, "--timeout", "60s", "--eap", ",".join(METHODS))
         print(f"passwords are checked by {self.directory.title}")
 
@@ -32,7 +32,7 @@ class Company:
         self.nodes.cli("certificate", "upload", chain, "--key-file", "eap.key")
 
     def edit_client(self, *options):
-        self.nodes.cli("client", "edit", "gateway", *options)
+        self.nodes.cli("application", "edit", "gateway", *options)
         self.settle()
 
     def settle(self):
@@ -64,7 +64,7 @@ class Person(nodes.Person):
             return login.result()
 
     def reasons(self):
-        return [one["reason"] for one in self.nodes.json("attempts", "--user", self.name, "--limit", "1000")]
+        return [one["reason"] for one in self.nodes.json("sign-ins", "--user", self.name, "--limit", "1000")]
 
     def assert_last_reason(self, reason):
         # The node that lists the attempts may learn of one a moment after the gateway.

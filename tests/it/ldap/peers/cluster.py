@@ -23,11 +23,11 @@ class Cluster:
                  "--ca-file", directory.authority, "--account", directory.lookup, input=directory.lookup_password)
         if directory.synchronised_unit:
             self.cli("sync", "add", "corp")
-            self.cli("sync", "rule", "add", "corp", "--unit", directory.synchronised_unit, "--no-preview")
+            self.cli("sync", "rule", "add", "corp", "--ou", directory.synchronised_unit, "--no-preview")
         # On one host, a connection comes from the address that it goes to.
         addresses = [f"--address={address}" for address in [BALANCER, *NODES]]
-        self.cli("client", "add", "ldap", "wiki", *addresses, "--lookup-account", directory.lookup)
-        self.cli("client", "add", "radius", "vpn", *addresses, "--first-factor", "corp",
+        self.cli("application", "add", "ldap", "wiki", *addresses, "--lookup-account", directory.lookup)
+        self.cli("application", "add", "radius", "vpn", *addresses, "--first-factor", "corp",
                  "--secret-file", write("vpn.secret", RADIUS_SECRET))
 
     @staticmethod
@@ -60,7 +60,7 @@ ldap = {{ listen = ["{address}:389"], tls_listen = ["{address}:636"] }}
         wait_until("the second node catches up", lambda: self.json("status", node=1)["applied"] >= applied)
 
     def edit_client(self, *options):
-        self.cli("client", "edit", "wiki", *options)
+        self.cli("application", "edit", "wiki", *options)
         self.settle()
 
     def sample(self, node, name):
@@ -100,12 +100,12 @@ class Person:
         else:
             cluster.cli("user", "import", "-", input=f"username\n{name}\n")
         key = base64.b32encode(os.urandom(20)).decode()
-        cluster.cli("device", "add", name, "hotp", "--key", key)
+        cluster.cli("method", "add", name, "hotp", "--key", key)
         self.passcodes = run("oathtool", "--hotp", "--base32", "--window=200", key).split()
         self.wrong_passcode = next(code for code in (f"{n:06}" for n in range(999)) if code not in self.passcodes)
         if app:
             cluster.cli("settings", "set", "invitation.needs_password", "0")
-            code = cluster.json("device", "invite", name)["code"]
+            code = cluster.json("method", "invite", name)["code"]
             self.phone("activate", code, "--server", f"https://{NODES[0]}:8443", "--ca-file", AUTHORITY)
         cluster.settle()
 
@@ -128,4 +128,4 @@ class Person:
             return login.result()
 
     def attempts(self):
-        return self.cluster.json("attempts", "--user", self.name, "--limit", "100")
+        return self.cluster.json("sign-ins", "--user", self.name, "--limit", "100")

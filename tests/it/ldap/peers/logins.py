@@ -49,7 +49,7 @@ def each_application_logs_somebody_in(cluster, directory):
 def a_call_and_a_reply_by_sms_let_somebody_in(cluster, directory):
     provider, person = PhoneProvider(cluster), Person(cluster, "called", app=False)
     for number, way in [("+493022730000", "call"), ("+4915120000000", "reply")]:
-        cluster.cli("device", "add", person.name, "phone", "--number", number, "--by", way)
+        cluster.cli("method", "add", person.name, "phone", "--number", number, "--by", way)
     # Each bind must ask, whichever window an earlier check has left.
     cluster.edit_client("--burst", "0s")
     for typed, behaviour, is_accepted in [("", "#", True), (",call", "9#", False), (",text", provider.REPLY, True)]:

@@ -105,12 +105,12 @@ class Person:
         self.wrong_passcode = next(code for code in (f"{n:06}" for n in range(99)) if code not in self.passcodes)
         nodes.cli("user", "import", "-", input=f"username\n{name}\n")
         if "token" in methods:
-            nodes.cli("device", "add", name, "hotp", "--key", key)
+            nodes.cli("method", "add", name, "hotp", "--key", key)
         if "sms" in methods:
-            nodes.cli("device", "add", name, "phone", "--number", "+493022730000", "--by", "text")
+            nodes.cli("method", "add", name, "phone", "--number", "+493022730000", "--by", "text")
         if "app" in methods:
             nodes.cli("settings", "set", "invitation.needs_password", "0")
-            code = nodes.json("device", "invite", name)["code"]
+            code = nodes.json("method", "invite", name)["code"]
             self.phone("activate", code, "--server", f"https://{ADDRESSES[1]}:8443", "--ca-file", AUTHORITY)
 
     def phone(self, *arguments):

@@ -132,7 +132,7 @@ def the_manuals_commands_give_a_key(nodes):
     Watchword.key = re.search(r"wwk_\S+", printed)[0]
     # The script in the manual sets the values that the command prints.
     script = block("applications/windows-logon.md", "Set up Windows", "powershell")
-    values = nodes.cli("client", "show", "windows").split("APPLICATION SETTING")[1]
+    values = nodes.cli("application", "show", "windows").split("APPLICATION SETTING")[1]
     for name, value in re.findall(r"^ +(\w+) += '(.*)'$", script, re.M):
         assert re.search(rf"^\W*{name}\W+{value.lstrip('/')}\b", values, re.M), (name, value, values)
 
@@ -188,7 +188,7 @@ def the_manuals_proxies_pass_requests_on(_):
 
 
 def a_node_without_a_quorum_answers_without_a_body(nodes):
-    Path("records.log").write_text(nodes.cli("audit", "--format", "json") + nodes.cli("attempts", "--format", "json"))
+    Path("records.log").write_text(nodes.cli("audit", "--format", "json") + nodes.cli("sign-ins", "--format", "json"))
     nodes.kill(2)
     nodes.wait_for_health(1, is_ready=False)
     assert poll(Watchword(), "1") == check(Watchword(), "jo", people["jo"].passcodes[7]) == (503, None)

@@ -52,7 +52,7 @@ def move_once(old, new, kind):
         token = tokens[name]
         if kind == "pskc":
             # This format has no owners either.
-            new.cli("device", "assign", token.serial, token.owner)
+            new.cli("method", "assign", token.serial, token.owner)
         if name == "disabled":
             new.assert_refused(token.owner, token.next_passcode(), "user has no device")
             print("  a disabled token stays off")

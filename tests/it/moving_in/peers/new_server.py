@@ -13,14 +13,14 @@ class NewServer(Nodes):
         super().__init__(watchword)
         self.turns = itertools.cycle(ADDRESSES)
         # On one host, a datagram comes from the address that it goes to.
-        self.cli("client", "add", "radius", "gateway", *(f"--address={address}" for address in ADDRESSES),
+        self.cli("application", "add", "radius", "gateway", *(f"--address={address}" for address in ADDRESSES),
                  "--secret-file", write("secret", SECRET), "--first-factor", "none")
 
     def add_users(self, names):
         self.cli("user", "import", "-", input="\n".join(["username", *names]))
 
     def import_tokens(self, title, *arguments):
-        done = attempt("watchword", "device", "import", *arguments)
+        done = attempt("watchword", "method", "import", *arguments)
         assert done.returncode == 0, done
         print(f"{title}: {done.stdout.splitlines()[-1]}", *done.stderr.splitlines(), sep="\n  ")
         return done.stderr
@@ -32,7 +32,7 @@ class NewServer(Nodes):
         return "Received Access-Accept" in said
 
     def attempts(self, name):
-        return self.json("attempts", "--user", name)
+        return self.json("sign-ins", "--user", name)
 
     def assert_refused(self, name, typed, reason):
         before = len(self.attempts(name))

@@ -36,7 +36,7 @@ function chooseApplications(network) {
   });
 }
 
-const lastAttempt = (company, { name }) => JSON.parse(company.run('attempts', '--user', name, '--format', 'json')).at(-1);
+const lastAttempt = (company, { name }) => JSON.parse(company.run('sign-ins', '--user', name, '--format', 'json')).at(-1);
 
 /** `who` is a person of the scene. `meanwhile` happens between the password and the second factor. */
 const signIn = (who, application, meanwhile) => async (scene) => {
@@ -158,7 +158,7 @@ async function run() {
   const isAllWell = await runSteps(steps, scene);
   if (!isAllWell) {
     for (const { name, servers } of network.hosts) console.log(`${name} said:\n${servers.flatMap(({ said }) => said.split('\n').slice(-12)).join('\n')}`);
-    console.log(company.run('attempts'));
+    console.log(company.run('sign-ins'));
   }
   await browser.close();
   await company.stop();

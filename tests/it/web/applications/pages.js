@@ -5,7 +5,7 @@ const stepUp = (application) => async ({ company, kim }) => {
   await typePassword(kim, application);
   await kim.verify();
   await arrive(kim, application);
-  company.run('client', 'edit', application.client, '--second-factor-age', '0s');
+  company.run('application', 'edit', application.client, '--second-factor-age', '0s');
   const context = kim.me.page.browserContext();
   await context.deleteCookie(...(await context.cookies()).filter(({ domain }) => domain.endsWith(application.hostName)));
   await visit(kim, application.url);
@@ -39,7 +39,7 @@ const enrol = (application) => async (scene) => {
 
 const refuse = (application) => async (scene) => {
   const person = await newcomer(scene, 'lee', 'guests');
-  scene.company.run('client', 'edit', application.client, '--group', 'staff');
+  scene.company.run('application', 'edit', application.client, '--group', 'staff');
   await typePassword(person, application);
   await person.me.see('does not have access to this application');
   await person.me.look('refused-after-the-password');
@@ -52,7 +52,7 @@ const refuseSession = (first, other) => async ({ company, kim }) => {
   await arrive(kim, first);
   const board = `board of ${other.client}`;
   company.run('group', 'add', board);
-  company.run('client', 'edit', other.client, '--group', board);
+  company.run('application', 'edit', other.client, '--group', board);
   await visit(kim, other.url);
   await kim.me.see('does not have access to this application');
   await kim.me.see('Account: kim');

@@ -33,7 +33,7 @@ const company = {
 
 /** Adds an application, and returns its secret. */
 function addApplication(name, ...flags) {
-  const added = company.run('client', 'add', 'oidc', name, '--redirect-uri', CALLBACK, '--logout-uri', GOODBYE, '--format', 'json', ...flags);
+  const added = company.run('application', 'add', 'oidc', name, '--redirect-uri', CALLBACK, '--logout-uri', GOODBYE, '--format', 'json', ...flags);
   return JSON.parse(added).oidc.secret;
 }
 

@@ -91,7 +91,7 @@ const statusOf = async ({ site, visitor }) => (await visitor.ask(`${site}/`, { h
 /** Signs in to a site that no proxy serves, in the place of its proxy. Returns `{ site, cookies }`. */
 async function weakSite(company, ca, person) {
   const site = 'https://canteen.example.com';
-  company.run('client', 'add', 'forward-auth', 'canteen', '--site', site, '--second-factor', 'none');
+  company.run('application', 'add', 'forward-auth', 'canteen', '--site', site, '--second-factor', 'none');
   const visitor = new Visitor({ ca, stopAt: site });
   const ask = async (url) => (await visitor.ask(`${company.url}/sso/proxy/haproxy`, { headers: { 'x-original-url': url } })).headers;
   const start = await until(async () => 'the nodes do not know the site', async () => (await ask(`${site}/`)).location.match(/.*\/start\?.*/)[0]);
@@ -133,7 +133,7 @@ async function run(program) {
   const throughDmz = PROXIES.filter((kind) => ['traefik', 'envoy'].includes(kind)).map((kind) => [`${kind}-dmz`, kind, inDmz]);
   for (const [label, kind, asked] of [...PROXIES.map((one) => [one, one, nodes]), ...throughDmz]) {
     const site = `https://${label}.example.com:${await freePort()}`;
-    company.run('client', 'add', 'forward-auth', label, '--site', site);
+    company.run('application', 'add', 'forward-auth', label, '--site', site);
     const proxy = await startProxy(kind, { site, certificate, key, nodes: asked, authority: company.certificate, folder });
     const scene = { label, proxy, site, ca, zoe, guest, weak, visitor: new Visitor({ ca }), other: new Visitor({ ca }) };
     // Traefik listens before it has read its routes.
@@ -143,7 +143,7 @@ async function run(program) {
   }
   steps['nginx with the rules of ingress-nginx guards a site'] = async () => {
     const site = `https://ingress.example.com:${await freePort()}`;
-    company.run('client', 'add', 'forward-auth', 'ingress', '--site', site, '--attribute', 'Remote-Tenant=fixed:north');
+    company.run('application', 'add', 'forward-auth', 'ingress', '--site', site, '--attribute', 'Remote-Tenant=fixed:north');
     const proxy = await startProxy('ingress-nginx', { site, certificate, key, nodes, folder });
     const scene = { site, ca, guest, weak, visitor: new Visitor({ ca }), other: new Visitor({ ca }) };
     await until(async () => `it does not ask the nodes: ${proxy.said}`, async () => await statusOf(scene) === 302);

@@ -23,7 +23,7 @@ async function signIn(metadata, travel, { change = (xml) => xml, options = {} } 
 
 main({
   async 'metadata goes in both directions'(scene) {
-    node.run('client', 'add', 'saml', 'wiki', '--metadata-file', node.write('wiki.xml', application('own_metadata')));
+    node.run('application', 'add', 'saml', 'wiki', '--metadata-file', node.write('wiki.xml', application('own_metadata')));
     scene.metadata = await download('metadata');
     assert.equal(application('check_schema', scene), 'valid');
   },
@@ -64,7 +64,7 @@ main({
   },
 
   async 'a sign-out gets a signed response'({ visitor }) {
-    node.run('client', 'edit', 'wiki', '--logout-url', `${WIKI}/slo`);
+    node.run('application', 'edit', 'wiki', '--logout-url', `${WIKI}/slo`);
     const metadata = await download('metadata-with-logout');
     assert.equal(application('check_schema', { metadata }), 'valid');
     const assertion = responseOf(await visitor.open(application('request', { metadata, options: {} }).url));

@@ -26,7 +26,7 @@ function verdicts(xml, certificate) {
 
 main({
   async 'names in every script'(scene) {
-    node.run('client', 'add', 'saml', 'wiki', '--entity-id', WIKI, '--consumer-url', `${WIKI}/acs?a&b`);
+    node.run('application', 'add', 'saml', 'wiki', '--entity-id', WIKI, '--consumer-url', `${WIKI}/acs?a&b`);
     scene.certificate = await download('certificate.pem');
     for (const person of addPeople()) {
       scene.visitor = newVisitor();

@@ -388,7 +388,7 @@ fn edit(args: EditClientArgs) -> Done {
     confirm_risks(&body.policy, &args.yes)?;
     let client = node.call(EditApplication { name: args.name, body })?.record;
     // The empty value of `--group` may be a variable that a script has forgotten to set.
-    if has_group_flag && view::allowed_groups(&client).is_empty() {
+    if has_group_flag && client.allowed_groups.is_empty() {
         warn([&format!("--group is empty, so all users can sign in to {}", client.name)]);
     }
     warn(&client.warnings());

@@ -130,7 +130,7 @@ impl PolicyArgs {
 pub(super) struct BrowserArgs {
     /// Allow passwordless sign-in with a passkey that performs user verification (portal, console and web applications)
     /// [default: no]
-    #[arg(long = "passwordless", alias = "passkey-alone", value_name = "PASSWORDLESS", value_parser = yes_or_no())]
+    #[arg(long = "passwordless", value_name = "PASSWORDLESS", value_parser = yes_or_no())]
     passkey_alone: Option<bool>,
     /// How long a remembered browser can skip MFA (portal and web applications). Reducing this value revokes all
     /// remembered browsers; 0s disables the feature [default: 0s]

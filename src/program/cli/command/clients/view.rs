@@ -14,7 +14,7 @@ pub(crate) type Row = (&'static str, String);
 
 /// One client with all its rules.
 pub(super) fn show(client: &ClientView) -> Listing {
-    let groups = allowed_groups(client);
+    let groups = &client.allowed_groups;
     let groups = if groups.is_empty() { "all users".to_owned() } else { groups.join("\n") };
     let first = [
         ("application", client.name.clone()),
@@ -60,11 +60,6 @@ pub(super) fn show(client: &ClientView) -> Listing {
     let address = client.address_attribute.clone().map(|name| ("user IP attribute", name));
     let disconnect = client.disconnect.as_ref().map(|it| ("Disconnect", it.summary()));
     properties(common.chain(old_server).chain(address).chain(disconnect).chain(own))
-}
-
-/// A node of an earlier release has only `groups`.
-pub(super) fn allowed_groups(client: &ClientView) -> &[String] {
-    if client.kind.is_web() { &client.groups } else { &client.allowed_groups }
 }
 
 /// The rules that a shared policy has, too.

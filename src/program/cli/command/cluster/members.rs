@@ -85,13 +85,10 @@ struct MemberChangeArgs {
 #[derive(Clone, Copy, ValueEnum)]
 enum VoteArg {
     /// The cluster selects voters and distributes them across sites
-    #[value(alias = "auto")]
     Automatic,
     /// Always a voter, even while the node is down
-    #[value(alias = "yes")]
     Always,
     /// Never a voter or the leader
-    #[value(alias = "no")]
     Never,
 }
 

@@ -23,10 +23,10 @@ use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 #[derive(Subcommand)]
 pub(crate) enum SiteCommand {
     /// Enable offline mode for a site, or replace its offline mode settings
-    #[command(name = "enable-offline", alias = "allow-alone")]
+    #[command(name = "enable-offline")]
     AllowAlone(AllowArgs),
     /// Disable offline mode for a site
-    #[command(name = "disable-offline", alias = "forbid-alone")]
+    #[command(name = "disable-offline")]
     ForbidAlone(ForbidArgs),
     /// List sites with offline mode enabled and their status
     #[command(after_help = "Example:\n  watchword site list")]
@@ -60,7 +60,7 @@ pub(crate) struct AllowArgs {
     deputy: Option<String>,
     /// Limit offline mode to this application; may be repeated [default: all RADIUS, LDAP and API
     /// applications]
-    #[arg(long = "application", alias = "client", value_name = "NAME")]
+    #[arg(long = "application", value_name = "NAME")]
     clients: Vec<String>,
     /// Limit offline mode to members of this group; may be repeated [default: all users]
     #[arg(long = "group", value_name = "NAME")]

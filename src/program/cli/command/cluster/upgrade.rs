@@ -3,8 +3,8 @@
 use clap::Args;
 use serde::Serialize;
 use watchword_api::{
-    FinishUpgrade, PostponeUpgrade, Postponement, PreviewUpgrade, RealmInUse, ShowUpgrade,
-    UpgradeEnd, UpgradePreview, UpgradeView,
+    FinishUpgrade, PostponeUpgrade, Postponement, PreviewUpgrade, ShowUpgrade, UpgradeEnd,
+    UpgradePreview, UpgradeView,
 };
 
 use crate::cli::Failure;
@@ -27,7 +27,7 @@ pub(crate) struct UpgradeArgs {
     /// Finish the upgrade and enable new features; all nodes must be running the new release
     #[arg(long)]
     finish: bool,
-    /// Domain names to keep accepting in usernames, as listed by `watchword upgrade`, or none
+    /// Domain names to add to the user.realms setting, or none
     #[arg(long, value_name = "REALM,…", value_delimiter = ',', requires = "finish")]
     keep_realms: Option<Vec<String>>,
     /// Do not finish the upgrade automatically for this many days (at most 90)
@@ -75,7 +75,7 @@ pub(crate) fn run(args: &UpgradeArgs) -> Done {
         table.add_rows(rows);
         table
     })?;
-    print_preview(&preview, args.format)?;
+    print_preview(&preview)?;
     if let Some(time) = &view.finishes_at {
         let by = view.postponed_by.as_ref().map(|name| format!(" (postponed by {name})"));
         print_line(&format!(
@@ -84,17 +84,11 @@ pub(crate) fn run(args: &UpgradeArgs) -> Done {
             by.unwrap_or_default()
         ))?;
     }
-    let UpgradeView { feature_level, newest, realms, limited_administrators, .. } = view;
-    for RealmInUse { realm, sign_ins } in realms {
-        print_line(&format!(
-            "realm {realm} (recent sign-ins: {sign_ins}) will stop working unless you keep it with \
-             --keep-realms"
-        ))?;
-    }
+    let UpgradeView { feature_level, newest, limited_administrators, .. } = view;
     for name in limited_administrators {
         print_line(&format!(
             "{name} signs in with a directory password and a phone, which is not enough for all \
-             permissions of their role at level 4; add an app with: watchword method invite {name}"
+             permissions of their role; add an app with: watchword method invite {name}"
         ))?;
     }
     print_line(&match feature_level < newest {
@@ -106,7 +100,7 @@ pub(crate) fn run(args: &UpgradeArgs) -> Done {
     })
 }
 
-/// The node may still run the previous release, and a role may not see users. Neither must stop an upgrade.
+/// A role may not see users. That must not stop an upgrade.
 fn preview(node: &Connection, view: &UpgradeView) -> UpgradePreview {
     if view.feature_level >= view.newest {
         return UpgradePreview::default();
@@ -117,7 +111,7 @@ fn preview(node: &Connection, view: &UpgradeView) -> UpgradePreview {
     })
 }
 
-fn print_preview(preview: &UpgradePreview, format: FormatArgs) -> Done {
+fn print_preview(preview: &UpgradePreview) -> Done {
     for effect in &preview.effects {
         print_line(&format!("\n{}", effect.code.explanation()))?;
         print_line(&format!("  {}", effect.affected.join(", ")))?;
@@ -125,15 +119,5 @@ fn print_preview(preview: &UpgradePreview, format: FormatArgs) -> Done {
     if !preview.effects.is_empty() {
         print_line("")?;
     }
-    if !preview.losing_access.is_empty() {
-        print_line(UpgradePreview::EXPLANATION)?;
-        format.print(&preview.losing_access, |losses| {
-            let mut table = table(&["USER", "SOURCE", "AT THE NEXT SYNC AT LEVEL 5"]);
-            table.add_rows(
-                losses.iter().map(|it| [it.username.clone(), it.source.clone(), it.effect()]),
-            );
-            table
-        })?;
-    }
-    preview.unchecked_sources.iter().try_for_each(|source| print_line(&source.warning()))
+    Ok(())
 }

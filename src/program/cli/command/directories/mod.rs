@@ -47,7 +47,7 @@ pub(crate) enum DirectoryCommand {
     Groups(BrowseArgs),
     /// Search for organisational units (OUs) in an LDAP directory
     #[command(after_help = "Example:\n  watchword directory ous corp sales")]
-    #[command(name = "ous", alias = "units")]
+    #[command(name = "ous")]
     Units(BrowseArgs),
     /// Search for user and service accounts in an LDAP directory
     #[command(after_help = "Example:\n  watchword directory accounts corp wiki")]

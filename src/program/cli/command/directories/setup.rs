@@ -72,7 +72,7 @@ pub(crate) struct BrowseArgs {
     /// Search terms that the name must contain
     words: Vec<String>,
     /// List only the direct children of this DN
-    #[arg(long = "parent", alias = "below", value_name = "DN")]
+    #[arg(long = "parent", value_name = "DN")]
     below: Option<String>,
     /// Maximum number of entries to list, up to 1000
     #[arg(long, value_name = "NUMBER", default_value_t = 100)]

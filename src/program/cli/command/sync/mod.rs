@@ -36,7 +36,7 @@ pub(crate) enum SyncCommand {
     Run(run::RunArgs),
     /// List skipped directory entries and why they were skipped
     #[command(after_help = "Example:\n  watchword sync skipped corp")]
-    #[command(name = "skipped", alias = "passed-over")]
+    #[command(name = "skipped")]
     PassedOver(SourceArgs),
     /// List existing users that were linked by matching username
     #[command(after_help = "Example:\n  watchword sync linked corp")]

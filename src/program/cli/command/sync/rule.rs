@@ -80,7 +80,7 @@ struct RuleFields {
     #[arg(long, conflicts_with_all = ["unit", "group", "filter"])]
     everybody: bool,
     /// Match users in this OU or container and its subtree (name or DN)
-    #[arg(long = "ou", alias = "unit", value_name = "OU", conflicts_with = "group")]
+    #[arg(long = "ou", value_name = "OU", conflicts_with = "group")]
     unit: Option<String>,
     /// Match members of this directory group (name or DN)
     #[arg(long)]
@@ -95,7 +95,7 @@ struct RuleFields {
     #[arg(long, value_name = "yes|no", value_parser = yes_or_no(), num_args = 0..=1, default_missing_value = "yes")]
     exclude: Option<bool>,
     /// Add matching users to this Watchword group; can be repeated
-    #[arg(long = "assign-group", alias = "give-group", value_name = "GROUP")]
+    #[arg(long = "assign-group", value_name = "GROUP")]
     groups: Option<Vec<String>>,
     /// Import a phone number from this attribute, such as mobile; can be repeated
     #[arg(long = "phone", value_name = "ATTRIBUTE")]

@@ -5,10 +5,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use data_encoding::BASE64;
-use watchword_api::{
-    AttributeValues, CompareUsers, Comparison, Country, IMPORT_BYTES_MAX, ImportFile, ImportRow,
-    PrepareImport, UserSpec,
-};
+use watchword_api::{Country, IMPORT_BYTES_MAX, ImportFile, ImportRow, PrepareImport};
 use watchword_base::size_limit::Limited;
 use watchword_base::text::Lines;
 use watchword_import::{Reading, read_rows};
@@ -61,11 +58,7 @@ pub(crate) fn run(args: &ImportUsersArgs) -> Done {
     importer.overwrite = args.overwrite;
     let reading = Reading { pages: args.encoding.pages(), country: args.country };
     let rows = read_rows(content, &reading);
-    let mut rows =
-        rows.map_err(|error| Failure::new(format!("{}: {error}", args.file.display())))?;
-    if rows.has_name_attributes() && !stores_attributes(&args.node)? {
-        rows = rows.without_name_attributes();
-    }
+    let rows = rows.map_err(|error| Failure::new(format!("{}: {error}", args.file.display())))?;
     importer.send_table(rows, ImportRow::is_secret, &args.node)
 }
 
@@ -93,20 +86,4 @@ fn update(args: &ImportUsersArgs) -> Done {
         is_dry_run: args.dry_run,
     };
     job::carry_out(&run, node.call(PrepareImport { body })?, |_| Ok(()))
-}
-
-/// Whether the node takes rows with attributes. One of an earlier release does not, nor one whose upgrade is
-/// unfinished. A comparison tells that, changes nothing, and needs no permission that the import does not.
-fn stores_attributes(node: &NodeArgs) -> Result<bool, Failure> {
-    let attributes = Some(AttributeValues::new());
-    let user = UserSpec { username: "anybody".to_owned(), attributes, ..UserSpec::default() };
-    let rows = vec![ImportRow { user, device: None, phone: None }];
-    let node = Connection::open(node)?;
-    match node.try_call(CompareUsers { body: Comparison { columns: Vec::new(), rows } }, None) {
-        Ok(_) => Ok(true),
-        Err(error) if matches!(error.status().map(u16::from), Some(400 | 404 | 409 | 422)) => {
-            Ok(false)
-        }
-        Err(error) => Err(node.explain(&error)),
-    }
 }

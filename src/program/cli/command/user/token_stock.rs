@@ -126,13 +126,8 @@ struct StockOutput {
 
 pub(super) fn list(args: &StockArgs) -> Done {
     let node = Connection::open(&args.node)?;
-    let read = |at_most| node.list(ListStock { query: PageQuery::default() }, at_most);
-    let page = read(args.limit)?;
-    let total = match page.total {
-        Some(total) => total,
-        // Nodes before release 0.3 do not count.
-        None => read(usize::MAX)?.items.len(),
-    };
+    let page = node.list(ListStock { query: PageQuery::default() }, args.limit)?;
+    let total = page.total.unwrap_or(page.items.len());
     args.format.print(&StockOutput { tokens: page.items, total }, |stock| listing(&stock.tokens))
 }
 
