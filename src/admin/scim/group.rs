@@ -82,7 +82,6 @@ impl Handler<api::EditScimGroup> for Admin {
         let name: Arc<str> = edit.name.as_deref().map_or(&*old.name, str::trim).into();
         let external_id: Arc<str> = edit.external_id.as_deref().unwrap_or(&old.external_id).into();
         if name != old.name || external_id != old.external_id {
-            if old.feeds.is_none() {}
             let put = PutScimGroup { source: source.id, id, name, external_id };
             match self.propose(put.into()).await {
                 Err(AdminError::Refused(
