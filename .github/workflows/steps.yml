@@ -26,7 +26,7 @@ jobs:
     outputs:
       steps: ${{ steps.list.outputs.steps }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - id: list
@@ -43,12 +43,12 @@ jobs:
     container: debian:12
     steps:
       - run: apt-get update -qq && apt-get install -qq -y --no-install-recommends ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: ./.github/actions/setup
       - run: tests/run package-program
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: program
           path: target/dist/watchword
@@ -74,14 +74,14 @@ jobs:
       STEP: ${{ matrix.step }}
     steps:
       - run: apt-get update -qq && apt-get install -qq -y --no-install-recommends ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The step `upgrade` builds earlier releases.
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/setup
       - if: inputs.packaged
-        uses: actions/download-artifact@v4
+        uses: actions/download-artifact@v8
         with:
           name: program
           path: target/packaged
@@ -95,13 +95,13 @@ jobs:
           # This also fails if the step has left something out.
           tests/run status "$STEP"
       - if: matrix.step == 'package-artifacts'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: packages
           path: target/artifacts
           if-no-files-found: error
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: failure-${{ matrix.step }}
           path: |

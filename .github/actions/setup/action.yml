@@ -14,6 +14,6 @@ runs:
         echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
         # rust-toolchain.toml names the version.
         "$HOME/.cargo/bin/rustup" toolchain install
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
