@@ -3,12 +3,10 @@
 //! roxmltree builds the tree. Use it through [`Element`]: its own `text` ends at a comment, and its
 //! `attribute` ignores prefixes.
 
-use std::collections::BTreeSet;
 use std::fmt::Display;
 
-use quick_xml::NsReader;
+use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
-use quick_xml::name::{NamespaceResolver, ResolveResult};
 use roxmltree::Node;
 
 /// Deepest nesting. Signed messages of SAML and SOAP have some ten levels.
@@ -47,12 +45,14 @@ pub enum XmlError {
 }
 
 impl<'a> Document<'a> {
-    /// Parses a document. It first rewrites `text` in a regular form, which the tree then borrows.
+    /// Parses a document.
     ///
     /// # Errors
     /// When it is malformed, has a DTD, or has more than `elements_max` elements.
-    pub fn parse(text: &'a mut String, elements_max: usize) -> Result<Self, XmlError> {
-        *text = normalise(text.trim_start_matches('\u{feff}'), elements_max)?;
+    pub fn parse(text: &'a str, elements_max: usize) -> Result<Self, XmlError> {
+        // Templates and pasted text often begin with an empty line.
+        let text = text.trim_start_matches('\u{feff}').trim_start();
+        check_limits(text, elements_max)?;
         let document = roxmltree::Document::parse(text)?;
         let is_too_long = |node| Element(node).namespace().len() > NAMESPACE_BYTES_MAX;
         if document.descendants().any(is_too_long) {
@@ -138,15 +138,10 @@ impl From<roxmltree::Error> for XmlError {
     }
 }
 
-/// Checks the limits, which roxmltree lacks, before a tree takes time and memory. Returns the text
-/// without comments and XML declarations, and without the mistakes that scripts and templates make:
-/// roxmltree would reject requests that earlier releases accept.
-fn normalise(text: &str, elements_max: usize) -> Result<String, XmlError> {
-    let mut reader = NsReader::from_str(text);
+/// Checks the limits, which roxmltree lacks, before a tree takes time and memory.
+fn check_limits(text: &str, elements_max: usize) -> Result<(), XmlError> {
+    let mut reader = Reader::from_str(text);
     reader.config_mut().expand_empty_elements = true;
-    // Its own limit is lower than ours, which is checked after each element.
-    reader.resolver_mut().set_max_namespace_bindings(DECLARATIONS_MAX + ATTRIBUTES_MAX);
-    let mut regular = String::with_capacity(text.len());
     // For each open element, the number of namespaces that it declares.
     let mut open = Vec::new();
     let mut elements = 0;
@@ -155,56 +150,31 @@ fn normalise(text: &str, elements_max: usize) -> Result<String, XmlError> {
             Event::Start(_) if open.len() == DEPTH_MAX || elements == elements_max => {
                 return Err(XmlError::TooLarge(elements_max));
             }
-            Event::Start(tag) | Event::Empty(tag) => {
+            Event::Start(tag) => {
                 elements += 1;
-                open.push(write_start_tag(&tag, reader.resolver(), &mut regular)?);
+                open.push(count_declarations(&tag)?);
                 if open.iter().sum::<usize>() > DECLARATIONS_MAX {
                     return Err(malformed("too many namespaces are declared"));
                 }
             }
-            Event::End(tag) => {
-                open.pop();
-                regular.extend(["</", &tag, ">"]);
-            }
-            Event::Text(text) => regular += &text.replace('>', "&gt;"),
-            Event::CData(text) => regular.extend(["<![CDATA[", &text, "]]>"]),
-            Event::GeneralRef(name) => regular.extend(["&", &name, ";"]),
-            Event::Comment(_) | Event::Decl(_) => {}
+            Event::End(_) => drop(open.pop()),
             Event::DocType(_) | Event::PI(_) => return Err(XmlError::Dtd),
-            Event::Eof => return Ok(regular),
+            Event::Eof => return Ok(()),
+            _ => {}
         }
     }
 }
 
-/// Writes `tag` to `regular`, and declares the attribute prefixes that lack a declaration. Returns
-/// the number of its namespace declarations.
-fn write_start_tag(
-    tag: &BytesStart<'_>,
-    namespaces: &NamespaceResolver,
-    regular: &mut String,
-) -> Result<usize, XmlError> {
+fn count_declarations(tag: &BytesStart<'_>) -> Result<usize, XmlError> {
     let mut declarations = 0;
-    let mut undeclared = BTreeSet::new();
-    regular.extend(["<", tag.name().into_inner()]);
     for (index, attribute) in tag.attributes().enumerate() {
         if index == ATTRIBUTES_MAX {
             return Err(XmlError::TooWide);
         }
-        let attribute = attribute.map_err(malformed)?;
-        if attribute.key.as_namespace_binding().is_some() {
-            declarations += 1;
-        } else if let ResolveResult::Unknown(prefix) = namespaces.resolve_attribute(attribute.key).0
-        {
-            undeclared.insert(prefix);
-        }
-        let value = attribute.value.replace('<', "&lt;").replace('"', "&quot;");
-        regular.extend([" ", attribute.key.into_inner(), "=\"", &value, "\""]);
+        let name = attribute.map_err(malformed)?.key;
+        declarations += usize::from(name.as_namespace_binding().is_some());
     }
-    for prefix in &undeclared {
-        regular.extend([" xmlns:", prefix, "=\"undeclared:", prefix, "\""]);
-    }
-    regular.push('>');
-    Ok(declarations + undeclared.len())
+    Ok(declarations)
 }
 
 fn malformed(error: impl Display) -> XmlError {
@@ -216,7 +186,7 @@ mod tests {
     use super::*;
 
     fn refusal(text: &str) -> Option<XmlError> {
-        Document::parse(&mut text.to_owned(), 100).err()
+        Document::parse(text, 100).err()
     }
 
     fn numbered(pattern: &str, count: usize) -> String {
@@ -252,17 +222,15 @@ mod tests {
 
     #[test]
     fn comments_and_children_do_not_end_the_text() {
-        let mut text =
-            "<a>alice<!--\n-->@<b>no</b>evil<![CDATA[.<]]>&#252;&amp;\r\n</a>".to_owned();
-        let document = Document::parse(&mut text, 2).expect("a document");
+        let text = "<a>alice<!--\n-->@<b>no</b>evil<![CDATA[.<]]>&#252;&amp;\r\n</a>";
+        let document = Document::parse(text, 2).expect("a document");
         assert_eq!(document.root().text(), "alice@evil.<ü&\n");
     }
 
     #[test]
     fn prefixed_attribute_is_not_the_plain_one() {
         let text = "<a xmlns='urn:a' xmlns:p='urn:a' p:ID='1' ID=' 2 ' p:To='3'><b xmlns=''/></a>";
-        let mut text = text.to_owned();
-        let document = Document::parse(&mut text, 2).expect("a document");
+        let document = Document::parse(text, 2).expect("a document");
         let root = document.root();
         assert_eq!(root.attribute("ID"), Some("2"));
         assert_eq!(root.attribute("To"), None);
@@ -291,20 +259,10 @@ mod tests {
             "<a/><?xml version='1.0'?><b/>",
             "text<?xml version='1.0'?><a/>",
             "<a>&#0;</a>",
+            "<a xsi:nil='1'/>",
         ] {
             assert!(matches!(refusal(text), Some(XmlError::Malformed(_))), "{text}");
         }
-    }
-
-    #[test]
-    fn mistakes_of_hand_written_requests_are_accepted() {
-        let mut text = r#"<a xsi:type='"<'b="&amp;"xsi:nil='1'><!-- -- -->]]></a>"#.to_owned();
-        let document = Document::parse(&mut text, 1).expect("a document");
-        let root = document.root();
-        let attributes: Vec<_> = root.attributes().map(|it| (it.name(), it.value())).collect();
-        assert_eq!(attributes, [("type", "\"<"), ("b", "&"), ("nil", "1")]);
-        assert_eq!(root.attribute("type"), None, "it has a prefix");
-        assert_eq!(root.text(), "]]>");
     }
 
     #[test]
@@ -312,9 +270,6 @@ mod tests {
         for start in [
             "\u{feff}<?xml version='1.0' encoding='utf-16'?>",
             "\u{feff}\r\n  <?xml version='1.0'?>\r\n",
-            "<!-- generated -->\n<?xml version='1.0'?>",
-            "<?xml\n  version='1.0'?>",
-            "<?xml version='1.0'standalone='yes' encoding='utf-8'?><?xml version='1.0'?>",
             "\n",
         ] {
             assert_eq!(refusal(&format!("{start}<a/>\n")), None, "{start:?}");

@@ -54,7 +54,7 @@ impl Canonicalization {
         for child in node.children().filter(|child| Some(*child) != omitted) {
             if child.is_element() {
                 self.write_element(child, omitted, &declared, out);
-            } else {
+            } else if child.is_text() {
                 escape(child.text().unwrap_or_default(), false, out);
             }
         }

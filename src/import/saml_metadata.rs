@@ -91,8 +91,7 @@ pub enum MetadataError {
 /// # Errors
 /// When the text is anything else, or the application takes no response by HTTP-POST.
 pub fn read(text: &str) -> Result<ServiceProvider, MetadataError> {
-    let mut xml = text.to_owned();
-    let document = Document::parse(&mut xml, ELEMENTS_MAX).map_err(|error| match error {
+    let document = Document::parse(text, ELEMENTS_MAX).map_err(|error| match error {
         XmlError::TooLarge(_) if text.contains("EntitiesDescriptor") => MetadataError::Federation,
         error => MetadataError::Xml(error),
     })?;

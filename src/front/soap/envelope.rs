@@ -80,8 +80,7 @@ mod tests {
     }
 
     fn arguments<T: FromXml>(text: &str) -> T {
-        let mut text = text.to_owned();
-        let document = parse(&mut text).expect("a document");
+        let document = parse(text).expect("a document");
         T::read(read(&document, "").expect("an operation").1).expect("arguments")
     }
 
@@ -89,7 +88,7 @@ mod tests {
     fn assert_fault(text: &str, code: &str, words: &str) {
         let fault = read_request(text).expect_err("a fault");
         assert!(fault.code == code && fault.text.contains(words), "{fault:?}");
-        parse(&mut wrap_fault(&fault)).expect("the fault is well-formed");
+        parse(&wrap_fault(&fault)).expect("the fault is well-formed");
     }
 
     #[test]
@@ -160,8 +159,8 @@ mod tests {
 
     #[test]
     fn the_action_must_name_the_operation_in_the_body() {
-        let mut text = request("OneTimeBypass2", "");
-        let document = parse(&mut text).expect("a document");
+        let text = request("OneTimeBypass2", "");
+        let document = parse(&text).expect("a document");
         let with = |name: &str| read(&document, &format!("\"{NAMESPACE}/{name}\"")).is_ok();
         assert!(with("OneTimeBypass2") && !with("OneTimeBypass_2") && !with("TestSecurity"));
     }
@@ -186,7 +185,7 @@ mod tests {
             let at = at.min(text.len());
             text.replace_range(at..(at + cut).min(text.len()), &new);
             if let Err(fault) = read_request(&text) {
-                prop_assert!(parse(&mut wrap_fault(&fault)).is_ok(), "{fault:?}");
+                prop_assert!(parse(&wrap_fault(&fault)).is_ok(), "{fault:?}");
             }
         }
 

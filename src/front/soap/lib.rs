@@ -22,8 +22,7 @@ pub use route::{beside, describe_metrics, refusal, router};
 /// # Errors
 /// When the request is invalid.
 pub fn read_request(text: &str) -> Result<&'static str, Fault> {
-    let mut text = text.to_owned();
-    let document = xml::parse(&mut text)?;
+    let document = xml::parse(text)?;
     let (operation, element) = envelope::read(&document, "")?;
     (operation.read)(element).map(|_call| operation.name)
 }

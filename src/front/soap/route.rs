@@ -134,12 +134,12 @@ fn is_ours(path: &str) -> bool {
 
 async fn answer(State(api): State<Arc<ForwardToApi>>, request: Request) -> Response {
     let (head, body) = request.into_parts();
-    let mut xml = match read_body(&head.headers, body).await {
+    let xml = match read_body(&head.headers, body).await {
         Ok(xml) => xml,
         Err((status, reason)) => return refuse(status, reason),
     };
     let action = head.headers.get("soapaction").map(|action| action.to_str().unwrap_or("?"));
-    let read = crate::xml::parse(&mut xml).and_then(|document| {
+    let read = crate::xml::parse(&xml).and_then(|document| {
         let (operation, element) = envelope::read(&document, action.unwrap_or_default())?;
         Ok((operation.name, (operation.read)(element)))
     });

@@ -9,7 +9,7 @@ use crate::error::Fault;
 const ELEMENTS_MAX: usize = 512;
 
 /// Parses a request. It has no DTD (SOAP 1.1 section 3).
-pub(crate) fn parse(text: &mut String) -> Result<Document<'_>, Fault> {
+pub(crate) fn parse(text: &str) -> Result<Document<'_>, Fault> {
     Document::parse(text, ELEMENTS_MAX)
         .map_err(|error| Fault::client(format!("the request is refused: {error}")))
 }

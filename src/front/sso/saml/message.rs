@@ -68,8 +68,8 @@ impl Message {
     }
 
     pub(super) fn read(message: &[u8]) -> Result<Self, ReadError> {
-        let mut xml = expanded(message)?.into_owned();
-        let document = Document::parse(&mut xml, ELEMENTS_MAX)?;
+        let xml = expanded(message)?;
+        let document = Document::parse(&xml, ELEMENTS_MAX)?;
         let root = document.root();
         if root.is(SAMLP.uri, "AuthnRequest") {
             AuthnRequest::read(root).map(Self::SignIn)

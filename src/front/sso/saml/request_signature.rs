@@ -53,8 +53,8 @@ pub(super) fn verify(
         return check(certificates, algorithm, &signed_query(encoded), signature);
     }
     let message = decode_base64(parameters.get("SAMLRequest").unwrap_or_default())?;
-    let mut xml = expanded(&message)?.into_owned();
-    let document = Document::parse(&mut xml, ELEMENTS_MAX).map_err(ReadError::from)?;
+    let xml = expanded(&message)?;
+    let document = Document::parse(&xml, ELEMENTS_MAX).map_err(ReadError::from)?;
     verify_enveloped(certificates, document.root())
 }
 

@@ -136,9 +136,9 @@ mod tests {
         fn any_value_is_read_back_and_makes_no_markup(
             value in "([<>&\"' \t\r\n\\x00\\x1b\u{85}\u{fffe}]|<a/>|<!--|\\]\\]>|&amp;|(?s:.)){0,24}",
         ) {
-            let mut written = SAML.element("a").attribute("b", &value).text(&value).canonical();
+            let written = SAML.element("a").attribute("b", &value).text(&value).canonical();
             prop_assert!(can_hold(&written));
-            let document = Document::parse(&mut written, 1).expect("one element");
+            let document = Document::parse(&written, 1).expect("one element");
             let read = document.root();
             prop_assert!(read.is(SAML.uri, "a"));
             let values: Vec<_> = read.attributes().map(|attribute| attribute.value()).collect();
