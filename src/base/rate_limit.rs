@@ -60,6 +60,11 @@ impl<K: Eq + Hash> RateLimiter<K> {
     }
 }
 
+/// The limit of a caller that may make `rate` calls in a second, also all at once.
+pub fn per_second(rate: u32) -> (u32, Duration) {
+    (rate, Duration::from_secs(1) / rate.max(1))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

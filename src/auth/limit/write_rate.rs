@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tokio::sync::MutexGuard;
 use watchword_base::clock;
-use watchword_base::rate_limit::RateLimiter;
+use watchword_base::rate_limit::{RateLimiter, per_second};
 use watchword_core::command::{ChallengeReport, ContactFailure};
 use watchword_core::id::{ClientId, DeviceId, UserId};
 use watchword_core::login::open_challenge::OpenChallenge;
@@ -83,11 +83,6 @@ impl WriteLimits {
     pub(crate) async fn lock_challenge(&self, open: &OpenChallenge) -> Option<MutexGuard<'_, ()>> {
         self.answers.of(&open.id).await
     }
-}
-
-/// The limit of a program that may ask for `rate` logins in a second.
-fn per_second(rate: u32) -> (u32, Duration) {
-    (rate, Duration::from_secs(1) / rate.max(1))
 }
 
 impl Logins {

@@ -24,7 +24,7 @@ use watchword_base::connection_limit::ConnectionLimit;
 use watchword_base::error_chain::chain;
 use watchword_base::handshake_queue::HandshakeQueue;
 use watchword_base::log_throttle;
-use watchword_base::rate_limit::RateLimiter;
+use watchword_base::rate_limit::{RateLimiter, per_second};
 use watchword_core::State;
 use watchword_core::id::ClientId;
 use watchword_keys::certificate::{ServerCertificate, provider};
@@ -161,8 +161,7 @@ impl Shared {
     /// Whether `application` may bind now, by its rate.
     pub(crate) fn admits_bind(&self, application: &Application) -> bool {
         application.binds_per_second.is_none_or(|rate| {
-            let pace = (rate, Duration::from_secs(1) / rate.max(1));
-            self.bind_rates.admits_at(application.id, self.started.elapsed(), pace)
+            self.bind_rates.admits_at(application.id, self.started.elapsed(), per_second(rate))
         })
     }
 

@@ -22,7 +22,6 @@ use watchword_core::id::ClientId;
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
 
-use super::rate_limit::ClientRate;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_keys::certificate::{ClientVerifier, fingerprint};
@@ -47,8 +46,8 @@ pub struct KnownClient {
     pub previous_secret: Option<(Arc<Secret>, Timestamp)>,
     /// How long it waits for an answer.
     pub timeout: Duration,
-    /// Limits how many requests it may send.
-    pub rate: Option<Arc<ClientRate>>,
+    /// How many requests it may send in a second.
+    pub rate: Option<u32>,
     /// What its requests must show; `None` where TLS protects them.
     pub requirements: Option<SignatureRequirements>,
     /// Whether other clients may send from its addresses.
@@ -68,12 +67,7 @@ pub struct SignatureRequirements {
 
 impl KnownClient {
     /// A client whose connection TLS protects.
-    fn new(
-        id: ClientId,
-        client: &Client,
-        secret: Arc<Secret>,
-        rate: Option<Arc<ClientRate>>,
-    ) -> Self {
+    fn new(id: ClientId, client: &Client, secret: Arc<Secret>) -> Self {
         Self {
             id,
             name: client.name.clone(),
@@ -83,20 +77,14 @@ impl KnownClient {
             secret,
             previous_secret: None,
             timeout: Duration::from_millis(client.pace.timeout_ms),
-            rate,
+            rate: client.pace.rate_per_second,
             requirements: None,
             shares_addresses: false,
             nas_identifiers: [].into(),
         }
     }
 
-    fn by_secret(
-        id: ClientId,
-        client: &Client,
-        radius: &RadiusClient,
-        secrets: Secrets,
-        rate: Option<Arc<ClientRate>>,
-    ) -> Self {
+    fn by_secret(id: ClientId, client: &Client, radius: &RadiusClient, secrets: Secrets) -> Self {
         Self {
             previous_secret: secrets.previous,
             requirements: Some(SignatureRequirements {
@@ -105,7 +93,7 @@ impl KnownClient {
             }),
             shares_addresses: radius.shares_addresses(),
             nas_identifiers: radius.nas_identifiers.clone(),
-            ..Self::new(id, client, secrets.current, rate)
+            ..Self::new(id, client, secrets.current)
         }
     }
 
@@ -275,31 +263,20 @@ impl ClientIndex {
         let mut changed = std::mem::take(&mut self.unopened);
         changed.extend(now.changed_since(&before));
         // All are removed first, because a fingerprint may have moved from one to another.
-        let mut rates = HashMap::new();
         for &id in &changed {
-            let removed = before.get(id).and_then(|client| self.remove(id, client));
-            rates.extend(removed.and_then(|known| Some((id, known.rate.clone()?))));
+            if let Some(client) = before.get(id) {
+                self.remove(id, client);
+            }
         }
         for id in changed {
             let Some(client) = now.get(id) else { continue };
-            // A client keeps its rate, with the requests counted so far.
-            let rate = client.pace.rate_per_second.map(|per_second| match rates.remove(&id) {
-                Some(rate) if rate.per_second() == per_second => rate,
-                _ => Arc::new(ClientRate::new(per_second)),
-            });
-            self.add(id, client, rate, keys);
+            self.add(id, client, keys);
         }
         self.revision = Some(state.clients_revision());
         self.keys_revision = state.data_keys().revision;
     }
 
-    fn add(
-        &mut self,
-        id: ClientId,
-        client: &Client,
-        rate: Option<Arc<ClientRate>>,
-        keys: &Keyring,
-    ) {
+    fn add(&mut self, id: ClientId, client: &Client, keys: &Keyring) {
         match &client.kind {
             ClientKind::Radius(radius) => {
                 let Some(secrets) = Secrets::open(keys, id, radius) else {
@@ -307,13 +284,13 @@ impl ClientIndex {
                     self.unopened.insert(id);
                     return;
                 };
-                let known = Arc::new(KnownClient::by_secret(id, client, radius, secrets, rate));
+                let known = Arc::new(KnownClient::by_secret(id, client, radius, secrets));
                 radius.addresses.iter().for_each(|range| self.insert(*range, known.clone()));
                 self.by_id.insert(id, known);
             }
             ClientKind::Radsec(RadsecClient { certificate, .. }) => {
                 let secret = Arc::new(Secret::of_radsec());
-                let known = Arc::new(KnownClient::new(id, client, secret, rate));
+                let known = Arc::new(KnownClient::new(id, client, secret));
                 if let ClientCertificate::Fingerprints(digests) = certificate {
                     self.by_fingerprint
                         .extend(digests.iter().map(|digest| (*digest, known.clone())));
@@ -338,7 +315,7 @@ impl ClientIndex {
     }
 
     /// Removes what [`Self::add`] has made of `client`, and returns it.
-    fn remove(&mut self, id: ClientId, client: &Client) -> Option<Arc<KnownClient>> {
+    fn remove(&mut self, id: ClientId, client: &Client) {
         for range in client.radius().into_iter().flat_map(|radius| radius.addresses.iter()) {
             if let Entry::Occupied(mut senders) = self.clients.entry(range.trunc()) {
                 senders.get_mut().retain(|sender| sender.id != id);
@@ -353,7 +330,7 @@ impl ClientIndex {
             digests.iter().for_each(|digest| drop(self.by_fingerprint.remove(digest)));
         }
         self.by_names.remove(&id);
-        self.by_id.remove(&id)
+        self.by_id.remove(&id);
     }
 
     fn is_of(&self, state: &State) -> bool {

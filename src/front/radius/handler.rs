@@ -23,6 +23,7 @@ use std::time::Duration;
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 use watchword_core::client::RadiusCapabilities;
 use watchword_core::gateway::RadiusGateway;
+use watchword_core::id::ClientId;
 use watchword_core::login::attempt::Acceptance;
 
 use super::authenticity::{RadsecSession, SenderProof, check_authentic};
@@ -43,6 +44,7 @@ use watchword_auth::{
 use watchword_base::balancer::{Datagram, DatagramSessions, HeaderFault};
 use watchword_base::error_chain::chain;
 use watchword_base::log_throttle;
+use watchword_base::rate_limit::{RateLimiter, per_second};
 use watchword_base::{clock, compiled_here};
 use watchword_keys::Keyring;
 use watchword_radius::attribute::AttributeType;
@@ -63,6 +65,7 @@ pub struct RadiusHandler {
     sessions: DatagramSessions,
     clients: ClientTable,
     duplicates: DuplicateCache,
+    rates: RateLimiter<ClientId>,
     eap: Arc<EapFront>,
     /// Each request under way holds a copy of this, so its count is the number of requests.
     in_flight: Arc<()>,
@@ -154,6 +157,7 @@ impl RadiusHandler {
             logins,
             clients: ClientTable::new(keys),
             duplicates: DuplicateCache::new(CacheLimits { keep_ms, ..CacheLimits::default() }),
+            rates: RateLimiter::new(1, Duration::ZERO),
             in_flight: Arc::default(),
             in_flight_max: AtomicUsize::new(config.in_flight_max),
             counters: PacketCounters {
@@ -345,8 +349,9 @@ impl RadiusHandler {
         }
         // Copies do not count for the rate. Otherwise a client that repeats its requests because it
         // gets no reply would never get one.
-        let now = u64::try_from(received.as_micros()).unwrap_or(u64::MAX);
-        if client.rate.as_ref().is_some_and(|rate| !rate.admits(now)) {
+        if let Some(rate) = client.rate
+            && !self.rates.admits_at(client.id, received, per_second(rate))
+        {
             return Err(DropCause::RateLimited);
         }
         let most = self.in_flight_max.load(Ordering::Relaxed);

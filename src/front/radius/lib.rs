@@ -2,7 +2,7 @@
 //!
 //! [`udp`] receives a packet as a datagram, and [`radsec`] over TLS. [`handler`] does the rest. It
 //! finds the [`client`] that has sent the packet, checks its [`authenticity`], looks it up in the
-//! [`duplicate`] cache, applies the client's [`rate_limit`], translates it for [`watchword_auth`],
+//! [`duplicate`] cache, applies the client's rate limit, translates it for [`watchword_auth`],
 //! and replies. If there is no reply, it counts a [`drop_cause`]. EAP that ends at the nodes takes
 //! several rounds before there is a login (`eap`).
 //!
@@ -20,7 +20,6 @@ mod gateway;
 pub mod handler;
 pub mod metrics;
 pub mod radsec;
-pub mod rate_limit;
 mod reject_cause;
 mod shared_address;
 mod state_attribute;
