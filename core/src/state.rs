@@ -402,14 +402,14 @@ impl State {
     pub fn users_after(&self, after: Option<&UserName>) -> impl Iterator<Item = UserEntry<'_>> {
         use std::ops::Bound::{Excluded, Unbounded};
         self.user_names
-            .range_from(after.map_or(Unbounded, Excluded))
+            .range::<_, UserName>((after.map_or(Unbounded, Excluded), Unbounded))
             .filter_map(|(_, &id)| Some((id, self.user(id)?)))
     }
 
     /// The ids of all users, in order, from the first one after `after` on.
     pub fn user_ids_after(&self, after: Option<UserId>) -> impl Iterator<Item = UserId> {
         use std::ops::Bound::{Excluded, Unbounded};
-        self.users.range_from(after.as_ref().map_or(Unbounded, Excluded)).map(|(&id, _)| id)
+        self.users.range((after.map_or(Unbounded, Excluded), Unbounded)).map(|(&id, _)| id)
     }
 
     /// Number of users.
@@ -439,7 +439,7 @@ impl State {
         use std::ops::Bound::{Excluded, Unbounded};
         let after: Option<Arc<str>> = after.map(Into::into);
         self.serials
-            .range_from(after.as_ref().map_or(Unbounded, Excluded))
+            .range((after.map_or(Unbounded, Excluded), Unbounded))
             .filter_map(|(_, &id)| Some((id, self.device(id)?)))
     }
 

@@ -286,7 +286,8 @@ impl State {
             guesses.iter().map(|(&id, it)| (id, Guesses { last: shift.moment(it.last), ..*it }));
         *guesses = guessed.collect();
         let seen = |it: &DeniedInput| DeniedInput { seen: shift.moment(it.seen), ..*it };
-        let denied = denied_inputs.iter().map(|(&id, all)| (id, all.iter().map(seen).collect()));
+        let denied =
+            denied_inputs.iter().map(|(&id, all)| (id, Arc::from_iter(all.iter().map(seen))));
         *denied_inputs = denied.collect();
         let active = |it: &Habits| Habits { active: shift.moment(it.active), ..it.clone() };
         *habits = habits.iter().map(|(&id, it)| (id, active(it))).collect();

@@ -12,10 +12,11 @@ use rustls::pki_types::PrivatePkcs8KeyDer;
 use rustls::pki_types::pem::PemObject;
 use serde_json::{Map, Value, json};
 use watchword_core::directory::Trust;
+use watchword_keys::jwt;
 
 use super::http_client::{Http2Session, HttpConnector};
 use super::message::Account;
-use super::{ProviderError, jwt, malformed, no_key};
+use super::{ProviderError, malformed, no_key};
 use watchword_base::clock;
 use watchword_base::random;
 
@@ -110,10 +111,8 @@ impl ApnsCarrier {
         }
         let header = json!({"alg": "ES256", "kid": &*self.app.key_id});
         let claims = json!({"iss": &*self.team, "iat": now});
-        let token = jwt::token(&header, &claims, |text| {
-            Some(self.key.sign(&random::generator(), text).ok()?.as_ref().to_vec())
-        })?;
-        let token: Arc<str> = token.into();
+        let token = jwt::token(&header, &claims, |text| self.key.sign(&random::generator(), text));
+        let token: Arc<str> = token.ok()?.into();
         *held = Some((now, token.clone()));
         Some(token)
     }

@@ -17,7 +17,6 @@ mod failure_cause;
 mod fcm;
 mod http;
 mod http_client;
-mod jwt;
 mod last_provider;
 pub mod letter;
 mod mail;

@@ -15,12 +15,13 @@ use tokio::sync::Mutex;
 use tokio::time::timeout;
 use watchword_base::{clock, random};
 use watchword_core::provider::{OAuth, OAuthGrant};
+use watchword_keys::jwt;
 use watchword_keys::tls::CertificateProblem;
 use zeroize::Zeroizing;
 
 use super::http::percent_encoded;
 use super::http_client::{HttpClient, HttpResponse};
-use super::{Fault, ProviderError, ProviderSetting, jwt, malformed, no_key};
+use super::{Fault, ProviderError, ProviderSetting, malformed, no_key};
 
 const JWT_BEARER: &str = "urn:ietf:params:oauth:grant-type:jwt-bearer";
 /// How long a signed request for a token is valid, in seconds: the longest that Google accepts.
@@ -137,10 +138,10 @@ impl AccessTokens {
         }
         let assertion = jwt::token(&json!({"alg": "RS256", "typ": "JWT"}), &claims, |text| {
             let mut signature = vec![0; key.public_modulus_len()];
-            key.sign(&RSA_PKCS1_SHA256, &random::generator(), text, &mut signature).ok()?;
-            Some(signature)
+            key.sign(&RSA_PKCS1_SHA256, &random::generator(), text, &mut signature)
+                .map(|()| signature)
         });
-        let assertion = assertion.ok_or_else(|| malformed("cannot sign with the private key"))?;
+        let assertion = assertion.map_err(|_| malformed("cannot sign with the private key"))?;
         Ok(format!("grant_type={}&assertion={assertion}", percent_encoded(JWT_BEARER)))
     }
 

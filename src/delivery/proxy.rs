@@ -1,4 +1,8 @@
 //! The outbound HTTP proxy: which hosts are reached through it, and the tunnel to them.
+//!
+//! The `Tunnel` of hyper-util 0.1 gives one error for 403, 502 and 503. A denial must not count as an
+//! outage, in which a policy may waive the second factor. Its `Matcher` sends `localhost` and hosts
+//! listed as `*.example.org` through the proxy.
 
 use std::io;
 use std::net::IpAddr;

@@ -33,7 +33,7 @@ const DEDUP_KEY_MAX: usize = 255;
 pub struct Alert {
     /// What it is about, such as `node`.
     pub kind: String,
-    /// Its cause, such as `node_down`. Empty from a node of an earlier release.
+    /// Its cause, such as `node_down`.
     #[serde(default)]
     pub code: String,
     /// The same as a heading.

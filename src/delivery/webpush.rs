@@ -19,11 +19,12 @@ use serde_json::json;
 use watchword_core::directory::Trust;
 use watchword_core::provider::Gateway;
 use watchword_core::user::device::PublicKey;
+use watchword_keys::jwt;
 use zeroize::Zeroizing;
 
 use super::http_client::{HttpClient, HttpConnector};
 use super::message::Account;
-use super::{ProviderError, ProviderSetting, is_mail_address, jwt, malformed, no_key};
+use super::{ProviderError, ProviderSetting, is_mail_address, malformed, no_key};
 use watchword_base::clock;
 use watchword_base::random;
 
@@ -210,9 +211,8 @@ impl WebPushCarrier {
     fn token(&self, origin: &str) -> Option<String> {
         let expires = clock::now().seconds() + SIGNATURE_SECONDS;
         let claims = json!({"aud": origin, "exp": expires, "sub": &*self.contact});
-        jwt::token(&json!({"typ": "JWT", "alg": "ES256"}), &claims, |text| {
-            Some(self.key.sign(&random::generator(), text).ok()?.as_ref().to_vec())
-        })
+        let header = json!({"typ": "JWT", "alg": "ES256"});
+        jwt::token(&header, &claims, |text| self.key.sign(&random::generator(), text)).ok()
     }
 }
 

@@ -10,6 +10,7 @@ pub mod config;
 mod data_key;
 mod fingerprint_key;
 pub mod identity;
+pub mod jwt;
 mod keyring_file;
 mod passphrase;
 mod pkcs11;

@@ -47,7 +47,7 @@ impl Requests {
         self.made.insert(request, index);
         self.by_index.insert(index, request);
         while self.by_index.len() > CHANGES_MAX
-            && let Some((&oldest, &request)) = self.by_index.first()
+            && let Some(&(oldest, request)) = self.by_index.get_min()
         {
             self.by_index.remove(&oldest);
             self.made.remove(&request);

@@ -17,7 +17,6 @@ pub mod receipt;
 pub mod revocation;
 pub mod role;
 
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use crate::access::key_owner::KeyOwner;
@@ -148,7 +147,7 @@ impl Accesses {
 
     /// The sessions of `user`.
     pub fn sessions_of(&self, user: UserId) -> impl Iterator<Item = AccessId> {
-        let all = self.sessions.range_from(Included(&(user, AccessId([0; 16]))));
+        let all = self.sessions.range((user, AccessId([0; 16]))..);
         all.take_while(move |((whose, _), ())| *whose == user).map(|(&(_, id), ())| id)
     }
 
@@ -162,7 +161,7 @@ impl Accesses {
     /// that ends first.
     pub(crate) fn forget_old(&mut self, now: Timestamp) {
         for (is_web, most) in [(false, SESSIONS_MAX), (true, WEB_SESSIONS_MAX)] {
-            while let Some(&(end, first)) = self.ends(is_web).first().map(|(key, ())| key) {
+            while let Some(&(end, first)) = self.ends(is_web).get_min().map(|(key, ())| key) {
                 if end.plus_ms(DECISION_MS) > now && self.ends(is_web).len() <= most {
                     break;
                 }

@@ -102,7 +102,7 @@ impl Receipts {
     /// Drops the receipts that have ended at `now`; if there are still too many, also those that end
     /// first.
     pub(crate) fn forget_expired(&mut self, now: Timestamp) {
-        while let Some(&(_, first)) = self.by_end.first().map(|(key, ())| key) {
+        while let Some(&(_, first)) = self.by_end.get_min().map(|(key, ())| key) {
             let is_full = self.by_end.len() > RECEIPTS_MAX || self.bytes > KEPT_BYTES_MAX;
             if !is_full && self.get(first).is_some_and(|receipt| receipt.counts_at(now)) {
                 break;

@@ -35,7 +35,7 @@ impl State {
         let leases = &self.leases;
         let closed_until = leases.closed_until();
         // Most clusters have never had a lease.
-        if leases.tokens.len() == 0 && closed_until.0 == 0 && self.fork.is_none() {
+        if leases.tokens.is_empty() && closed_until.0 == 0 && self.fork.is_none() {
             return Turn::Ours;
         }
         let Some(totp) = self.totp(token) else { return Turn::Ours };

@@ -5,7 +5,6 @@
 
 use core::net::{IpAddr, Ipv4Addr};
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Bound;
 
 use ipnet::IpNet;
 
@@ -49,7 +48,7 @@ pub(crate) struct CapabilityTable {
 impl CapabilityTable {
     /// The gateways at one address, the one without a name first.
     fn at(&self, client: ClientId, address: IpAddr) -> impl Iterator<Item = &AddressCapabilities> {
-        let all = self.by_address.range_from(Bound::Included(&(client, address, 0)));
+        let all = self.by_address.range((client, address, 0)..);
         let all = all.map(|(_, known)| known);
         all.take_while(move |known| known.client == client && known.address == address)
     }
@@ -69,7 +68,7 @@ impl CapabilityTable {
     fn of_client(&self, client: ClientId) -> impl Iterator<Item = &AddressCapabilities> {
         // This is the lowest of all addresses.
         let first = (client, IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
-        let all = self.by_address.range_from(Bound::Included(&first));
+        let all = self.by_address.range(first..);
         all.take_while(move |((other, ..), _)| *other == client).map(|(_, known)| known)
     }
 
@@ -85,7 +84,7 @@ impl CapabilityTable {
         };
         self.insert(known);
         while self.by_address.len() > CAPABILITIES_MAX
-            && let Some(&(_, key)) = self.by_age.first().map(|(key, ())| key)
+            && let Some(&(_, key)) = self.by_age.get_min().map(|(key, ())| key)
         {
             self.forget(key);
         }

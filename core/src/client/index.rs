@@ -2,14 +2,13 @@
 //!
 //! The index is derived from the applications. It is never stored, and no digest covers it.
 
-use std::ops::Bound;
 use std::sync::Arc;
 
 use ipnet::IpNet;
 
 use super::{Client, ProxyClient, WebProtocol};
 use crate::id::ClientId;
-use crate::persistent_map::OrdMap;
+use crate::persistent_map::{OrdMap, changes};
 use crate::state::State;
 
 /// Something by which a request or an administrator names an application.
@@ -66,9 +65,7 @@ impl ClientList {
     /// The applications that were added, changed or removed since `earlier`. Unchanged ones cost next
     /// to nothing.
     pub fn changed_since(&self, earlier: &Self) -> Vec<ClientId> {
-        let mut changed = Vec::new();
-        self.0.for_each_change(&earlier.0, |id, _, _| changed.push(*id));
-        changed
+        changes(&earlier.0, &self.0).map(|change| *change.key).collect()
     }
 
     /// The application with this id.
@@ -81,7 +78,7 @@ impl State {
     /// The applications that have `key`, by id. Most keys belong to one application at most.
     pub fn clients_with(&self, key: ClientKey) -> impl Iterator<Item = (ClientId, &Client)> {
         let first = (key, ClientId([0; 16]));
-        let entries = self.client_index.0.range_from(Bound::Included(&first));
+        let entries = self.client_index.0.range(first.clone()..);
         entries
             .take_while(move |((key, _), ())| *key == first.0)
             .filter_map(|((_, id), ())| Some((*id, self.client(*id)?)))

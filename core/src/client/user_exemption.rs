@@ -1,6 +1,5 @@
 //! Single users who need no second factor, such as service accounts.
 
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use super::{ClientPolicy, built_in};
@@ -49,7 +48,7 @@ impl State {
         user: UserId,
     ) -> impl Iterator<Item = (ExemptionScope, &UserExemption)> {
         let first = (user, ExemptionScope::Client(ClientId([0; 16])));
-        let all = self.user_exemptions.range_from(Included(&first));
+        let all = self.user_exemptions.range(first..);
         all.take_while(move |((whose, _), _)| *whose == user)
             .map(|(&(_, scope), it)| (scope, &**it))
     }

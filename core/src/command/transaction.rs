@@ -4,7 +4,6 @@
 //! makes all changes.
 
 use std::collections::BTreeSet;
-use std::ops::Bound;
 use std::sync::Arc;
 
 use super::{Applied, Apply, Command, Entry, Moment, Refusal};
@@ -165,7 +164,7 @@ impl State {
     pub fn bindings<'a>(&'a self, prefix: &'a [u8]) -> impl Iterator<Item = ([u8; 16], [u8; 16])> {
         let mut first = [0; 16];
         first.iter_mut().zip(prefix).for_each(|(byte, given)| *byte = *given);
-        let following = self.transactions.bindings.range_from(Bound::Included(&first));
+        let following = self.transactions.bindings.range(first..);
         following.take_while(move |(key, _)| key.starts_with(prefix)).map(|(key, id)| (*key, *id))
     }
 

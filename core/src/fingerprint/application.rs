@@ -3,8 +3,6 @@
 //! A transaction may take a secret from one record and give it to another, or replace an API key to change its
 //! permissions. Nobody has seen that secret revoked, so it lives on.
 
-use std::ops::Bound;
-
 use super::{SecretFingerprint, remember};
 use crate::client::{ClientKind, WebClient, WebProtocol};
 use crate::command::Refusal;
@@ -128,7 +126,7 @@ impl State {
     /// Whether `id` has replaced this secret, or another application has and none uses it any more.
     fn is_secret_revoked(&self, id: ClientId, secret: SecretFingerprint) -> bool {
         let first = (secret, ClientId([0; 16]));
-        let following = self.fingerprints.replaced.range_from(Bound::Included(&first));
+        let following = self.fingerprints.replaced.range(first..);
         let former_holders: Vec<ClientId> = following
             .take_while(|((other, _), _)| *other == secret)
             .filter(|(_, by)| self.is_final(**by))

@@ -91,7 +91,7 @@ impl State {
 /// Inserts a value. A full table first drops the lowest fingerprint, which nobody can choose.
 fn remember<K: Ord + Copy, V: Clone>(table: &mut OrdMap<K, V>, key: K, value: V) {
     if table.len() >= FINGERPRINTS_MAX
-        && let Some((&first, _)) = table.first()
+        && let Some(&(first, _)) = table.get_min()
     {
         table.remove(&first);
     }

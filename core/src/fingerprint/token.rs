@@ -1,13 +1,12 @@
 //! The keys of tokens: one token has each, a revoked one stays out, and no passcode works twice.
 
-use std::ops::Bound;
 use std::sync::Arc;
 
 use super::{FormerToken, SecretFingerprint, remember};
 use crate::command::Refusal;
 use crate::id::DeviceId;
 use crate::mutant::Mutant;
-use crate::persistent_map::OrdMap;
+use crate::persistent_map::{OrdMap, changes};
 use crate::state::State;
 use crate::time::DAY_MS;
 use crate::user::User;
@@ -26,9 +25,7 @@ pub struct DeviceList(OrdMap<DeviceId, Arc<Device>>);
 impl DeviceList {
     /// The devices that were added, changed or removed since `earlier`.
     pub fn changed_since(&self, earlier: &Self) -> Vec<DeviceId> {
-        let mut changed = Vec::new();
-        self.0.for_each_change(&earlier.0, |id, _, _| changed.push(*id));
-        changed
+        changes(&earlier.0, &self.0).map(|change| *change.key).collect()
     }
 }
 
@@ -59,7 +56,7 @@ impl State {
     /// The tokens that have the key with this fingerprint.
     pub fn tokens_with(&self, key: SecretFingerprint) -> impl Iterator<Item = DeviceId> {
         let first = (key, DeviceId([0; 16]));
-        let following = self.fingerprints.tokens.range_from(Bound::Included(&first));
+        let following = self.fingerprints.tokens.range(first..);
         following.take_while(move |((other, _), ())| *other == key).map(|((_, id), ())| *id)
     }
 

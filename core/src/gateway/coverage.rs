@@ -1,7 +1,6 @@
 //! At which nodes each gateway was seen, and so which gateways the loss of some nodes leaves without a server.
 
 use core::net::{IpAddr, Ipv4Addr};
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use super::RadiusGateway;
@@ -86,7 +85,7 @@ impl Coverage {
 
     pub(super) fn of_client(&self, client: ClientId) -> impl Iterator<Item = RadiusGateway> {
         let first = RadiusGateway { client, address: IpAddr::V4(Ipv4Addr::UNSPECIFIED) };
-        let gateways = self.sightings.range_from(Included(&first)).map(|(&gateway, _)| gateway);
+        let gateways = self.sightings.range(first..).map(|(&gateway, _)| gateway);
         gateways.take_while(move |gateway| gateway.client == client)
     }
 
@@ -98,7 +97,7 @@ impl Coverage {
         let moved = |it: &Sighting| Sighting { time: shift.moment(it.time), ..*it };
         let all = self.sightings.iter();
         self.sightings =
-            all.map(|(&gateway, all)| (gateway, all.iter().map(moved).collect())).collect();
+            all.map(|(&gateway, all)| (gateway, Arc::from_iter(all.iter().map(moved)))).collect();
         self.swept = shift.moment(self.swept);
     }
 }

@@ -4,7 +4,6 @@
 //! the state to stop ignoring.
 
 use std::collections::BTreeMap;
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use super::{DrillRequest, DrillVerdict, Handling, IgnoredSignIn, RadiusGateway, SignInKey, Trial};
@@ -148,7 +147,7 @@ impl Drills {
 
     /// The latest drill.
     pub fn latest(&self) -> Option<&Drill> {
-        self.records.last().map(|(_, drill)| &**drill)
+        self.records.get_max().map(|(_, drill)| &**drill)
     }
 
     /// The drill whose end is not recorded yet. Its time may be over.
@@ -255,7 +254,7 @@ impl Drills {
     }
 
     fn waiting_at(&self, gateway: RadiusGateway) -> u32 {
-        let all = self.ignored.range_from(Included(&SignInKey { gateway, user: 0 }));
+        let all = self.ignored.range(SignInKey { gateway, user: 0 }..);
         let here = all.take_while(|(key, _)| key.gateway == gateway);
         here.map(|(_, sign_in)| u32::from(sign_in.answered.is_none())).sum()
     }
@@ -265,7 +264,7 @@ impl Drills {
         let results = |drill: &Drill| drill.end.as_ref().map_or(0, |end| end.results.len());
         while (self.records.len() > DRILLS_MAX
             || self.iter().map(results).sum::<usize>() > DRILL_RESULTS_MAX)
-            && let Some((&oldest, _)) = self.records.first()
+            && let Some(&(oldest, _)) = self.records.get_min()
         {
             self.records.remove(&oldest);
         }

@@ -4,7 +4,6 @@
 //! user may have another name, and somebody else that one. So the sessions say whom a report means.
 
 use core::net::IpAddr;
-use std::ops::Bound::Included;
 
 use super::{GatewaySession, SessionAttribute, SessionDescription, SessionKey};
 use crate::id::{ClientId, UserId};
@@ -38,7 +37,7 @@ impl Labels {
 
     fn find(&self, label: Label) -> impl Iterator<Item = SessionKey> {
         let first = (label, SessionKey { user: UserId([0; 16]), number: 0 });
-        let all = self.0.range_from(Included(&first)).map(|(entry, ())| *entry);
+        let all = self.0.range(first..).map(|(entry, ())| *entry);
         all.take_while(move |(found, _)| *found == label).map(|(_, key)| key)
     }
 }

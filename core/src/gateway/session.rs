@@ -3,7 +3,6 @@
 //! The entry that accepts a sign-in also opens its session. Accounting adds to the description, and closes
 //! the session. Without accounting, a session counts as connected until it expires here.
 
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use super::label::Labels;
@@ -147,7 +146,7 @@ impl GatewaySession {
 impl GatewaySessions {
     /// The sessions of `user`, the oldest first.
     pub fn of(&self, user: UserId) -> impl Iterator<Item = &GatewaySession> {
-        let all = self.records.range_from(Included(&SessionKey { user, number: 0 }));
+        let all = self.records.range(SessionKey { user, number: 0 }..);
         all.map(|(_, session)| &**session).take_while(move |session| session.key.user == user)
     }
 
@@ -204,13 +203,13 @@ impl GatewaySessions {
     /// Removes some expired sessions, and more if the table has reached `capacity`.
     fn make_room(&mut self, capacity: usize, now: Timestamp, rules: Rules) {
         for _ in 0..EXPIRED_PER_SESSION {
-            let Some((&(updated, oldest), ())) = self.by_age.first() else { break };
+            let Some(&((updated, oldest), ())) = self.by_age.get_min() else { break };
             let has_expired = now.ms_since(updated) >= GATEWAY_SESSION_MS;
             if !has_expired && self.records.len() < capacity {
                 break;
             }
-            let key = match self.ended.first() {
-                Some((&(_, ended), ())) if !has_expired && rules.keeps_live_sessions => ended,
+            let key = match self.ended.get_min() {
+                Some(&((_, ended), ())) if !has_expired && rules.keeps_live_sessions => ended,
                 _ => oldest,
             };
             self.remove(key);
@@ -298,7 +297,7 @@ impl GatewaySessions {
         let moved = |&it: &RecentDisconnect| RecentDisconnect { time: shift.moment(it.time), ..it };
         let recent = self.recent.iter();
         self.recent =
-            recent.map(|(&client, all)| (client, all.iter().map(moved).collect())).collect();
+            recent.map(|(&client, all)| (client, Arc::from_iter(all.iter().map(moved)))).collect();
     }
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use crate::command::Refusal;
 use crate::id::{GroupId, UserId};
+use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::user::{User, UserEntry};
 
@@ -39,7 +40,7 @@ impl State {
     ) -> impl Iterator<Item = UserId> + use<'_> {
         use std::ops::Bound::{Excluded, Unbounded};
         let members = self.groups.by_name.get(group).and_then(|id| self.groups.members.get(id));
-        let later = members.map(|it| it.range_from(after.as_ref().map_or(Unbounded, Excluded)));
+        let later = members.map(|it| it.range((after.map_or(Unbounded, Excluded), Unbounded)));
         later.into_iter().flatten().map(|(&id, ())| id)
     }
 
@@ -51,7 +52,7 @@ impl State {
                 members.entry(*group).or_default().push((id, ()));
             }
         }
-        let members = members.into_iter().map(|(group, ids)| (group, ids.into_iter().collect()));
+        let members = members.into_iter().map(|(group, ids)| (group, OrdMap::from_iter(ids)));
         self.groups.members = members.collect();
     }
 

@@ -133,7 +133,7 @@ impl Groups {
         let Some(&group) = self.by_name.get(name) else { return };
         let Some(members) = self.members.get_mut(&group) else { return };
         members.remove(&user);
-        if members.len() == 0 {
+        if members.is_empty() {
             self.members.remove(&group);
         }
     }
@@ -175,7 +175,7 @@ impl State {
     /// The groups that come from a source, in the order of the source's ids.
     pub fn groups_of_source(&self, source: SourceId) -> impl Iterator<Item = GroupEntry<'_>> {
         let first = (source, ObjectId([0; 16]));
-        let all = self.groups.by_origin.range_from(std::ops::Bound::Included(&first));
+        let all = self.groups.by_origin.range(first..);
         all.take_while(move |((of, _), _)| *of == source)
             .filter_map(|(_, &id)| self.group_entry(id))
     }

@@ -88,7 +88,7 @@ impl Events {
         self.by_number.insert(self.next, Arc::new(event));
         self.next += 1;
         if self.by_number.len() > EVENTS_MAX
-            && let Some((&first, _)) = self.by_number.first()
+            && let Some(&(first, _)) = self.by_number.get_min()
         {
             self.by_number.remove(&first);
         }
@@ -102,7 +102,7 @@ impl Events {
 
     /// Forgets the events before `time`.
     pub(crate) fn forget_before(&mut self, time: Timestamp) {
-        while let Some((&first, event)) = self.by_number.first()
+        while let Some(&(first, ref event)) = self.by_number.get_min()
             && event.time < time
         {
             self.by_number.remove(&first);

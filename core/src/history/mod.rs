@@ -252,7 +252,7 @@ impl History {
     }
 
     fn last_segment(&self) -> Option<(u64, Segment)> {
-        self.segments.last().map(|(first, segment)| (*first, *segment))
+        self.segments.get_max().map(|(first, segment)| (*first, *segment))
     }
 }
 

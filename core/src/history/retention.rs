@@ -251,7 +251,7 @@ impl History {
             Log::SignIns => self.sign_ins_from,
             Log::Audit => 0,
         };
-        let segments = self.segments.range_from(std::ops::Bound::Included(&from));
+        let segments = self.segments.range(from..);
         segments.map(|(first, segment)| (*first, *segment))
     }
 
@@ -279,7 +279,7 @@ impl History {
 
     /// Forgets the segment that begins with record `last`, and all before it.
     fn forget_through(&mut self, last: u64) {
-        while let Some(&first) = self.segments.first().map(|(first, _)| first)
+        while let Some(&first) = self.segments.get_min().map(|(first, _)| first)
             && first <= last
         {
             self.segments.remove(&first);

@@ -534,7 +534,7 @@ impl Attempts {
 
     /// Number of the oldest attempt still kept.
     pub fn first(&self) -> u64 {
-        self.blocks.first().map_or(self.next - self.tail.len() as u64, |(&n, _)| n * BLOCK as u64)
+        self.blocks.get_min().map_or(self.next - self.tail.len() as u64, |&(n, _)| n * BLOCK as u64)
     }
 
     /// Attempts before this number are older than the history. They name nobody any more, and only
@@ -589,7 +589,7 @@ impl Attempts {
         let number = self.next;
         self.append(attempt);
         while self.blocks.len() as u64 * BLOCK as u64 > keep {
-            let Some((&block, _)) = self.blocks.first() else { break };
+            let Some(&(block, _)) = self.blocks.get_min() else { break };
             self.decisions.forget_before((block + 1) * BLOCK as u64);
             self.blocks.remove(&block);
         }
@@ -697,7 +697,7 @@ impl Attempts {
 
 /// Drops the notes about attempts that are no longer kept.
 fn forget_before<T: Clone>(notes: &mut OrdMap<u64, T>, first: u64) {
-    while let Some(&oldest) = notes.first().map(|(number, _)| number)
+    while let Some(&oldest) = notes.get_min().map(|(number, _)| number)
         && oldest < first
     {
         notes.remove(&oldest);

@@ -5,8 +5,6 @@
 //! here. Each has shown the password itself, and is checked and recorded by itself. A bind with a
 //! typed passcode never takes part: if its client allows, it is [a retry](super::recent_accepts).
 
-use std::ops::Bound::Included;
-
 use smol_str::SmolStr;
 
 use crate::command::{Finding, FirstProof, LoginClaim};
@@ -60,7 +58,7 @@ impl BurstAnswers {
 
     /// Drops the answers that no client's window reaches at `now`.
     pub(crate) fn forget_old(&mut self, now: Timestamp) {
-        while let Some(&(since, user, client)) = self.by_time.first().map(|(key, ())| key)
+        while let Some(&(since, user, client)) = self.by_time.get_min().map(|(key, ())| key)
             && now.ms_since(since) >= BURST_MS_MAX
         {
             self.forget(user, client);
@@ -70,7 +68,7 @@ impl BurstAnswers {
     /// Forgets all answers of `user`.
     pub(crate) fn forget_user(&mut self, user: UserId) {
         let first = (user, ClientId([0; 16]));
-        let keys = self.by_user.range_from(Included(&first)).map(|(key, _)| *key);
+        let keys = self.by_user.range(first..).map(|(key, _)| *key);
         let theirs: Vec<_> = keys.take_while(|(whose, _)| *whose == user).collect();
         theirs.into_iter().for_each(|(user, client)| self.forget(user, client));
     }

@@ -47,7 +47,7 @@ impl AnsweredChallenges {
     /// Records the answer to `challenge`. Drops answers that have expired at `now`.
     pub(crate) fn record(&mut self, challenge: ChallengeRef, now: Timestamp) {
         self.by_expiry.insert((challenge.expires, challenge.id), ());
-        while let Some(&oldest) = self.by_expiry.first().map(|(key, ())| key) {
+        while let Some(&oldest) = self.by_expiry.get_min().map(|(key, ())| key) {
             if oldest.0 > now && self.by_expiry.len() <= CHALLENGES_MAX {
                 break;
             }

@@ -19,6 +19,7 @@ use crate::client::{
     SecondFactor, built_in, network_of,
 };
 use crate::id::{ClientId, UserId};
+use crate::persistent_map::changes;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
@@ -174,12 +175,12 @@ impl State {
 
     /// Whether a client has a rule that lets users in without a second factor, and had not in `earlier`.
     pub(crate) fn has_new_exception(&self, earlier: &Self) -> bool {
-        let mut has_new = false;
-        self.clients.for_each_change(&earlier.clients, |id, _, client| {
-            let exceptions = |client| Exception::all_of(client, self.time);
-            let known = earlier.client(*id).map(exceptions).unwrap_or_default();
-            let present = client.map(|it| Exception::all_of(it, self.time)).unwrap_or_default();
-            has_new |= present.iter().any(|exception| !known.contains(exception));
+        let exceptions = |client: Option<&Arc<Client>>| {
+            client.map(|it| Exception::all_of(it, self.time)).unwrap_or_default()
+        };
+        let has_new = changes(&earlier.clients, &self.clients).any(|change| {
+            let known = exceptions(change.before);
+            exceptions(change.after).iter().any(|exception| !known.contains(exception))
         });
         has_new || self.has_new_campaign_grace(earlier)
     }

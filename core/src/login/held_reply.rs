@@ -48,7 +48,7 @@ impl HeldReplies {
     /// Drops replies that have expired at `now`; if there are still too many bytes, also those that
     /// expire first.
     pub(crate) fn forget_old(&mut self, now: Timestamp) {
-        while let Some(&(expires, request)) = self.by_expiry.first().map(|(key, ())| key) {
+        while let Some(&(expires, request)) = self.by_expiry.get_min().map(|(key, ())| key) {
             if expires > now && self.bytes <= HELD_BYTES_MAX {
                 break;
             }

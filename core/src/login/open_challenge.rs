@@ -19,7 +19,7 @@ use std::sync::Arc;
 use crate::command::{FirstProof, LoginClaim};
 use crate::id::{ChallengeId, DeviceId, RequestId, UserId};
 use crate::login::burst::Follower;
-use crate::persistent_map::OrdMap;
+use crate::persistent_map::{OrdMap, changes};
 use crate::time::Timestamp;
 
 /// How many [turned](OpenChallenge::has_turned) requests are remembered. The code that waits for
@@ -190,9 +190,8 @@ impl OpenChallenges {
 
     /// All logins of `user` that wait.
     pub fn of_user(&self, user: UserId) -> impl Iterator<Item = &Arc<OpenChallenge>> {
-        use std::ops::Bound::Included;
         let from = (user, ChallengeId([0; 16]));
-        let all = self.by_user.range_from(Included(&from));
+        let all = self.by_user.range(from..);
         all.take_while(move |((whose, _), ())| *whose == user)
             .filter_map(|(&(_, id), ())| self.get(id))
     }
@@ -201,18 +200,15 @@ impl OpenChallenges {
     /// returns requests whose users approved when nobody seemed to wait any more.
     pub fn turned(&self, since: Timestamp) -> impl Iterator<Item = RequestId> {
         let from = (since, RequestId([0; 16]));
-        let all = self.turned.range_from(std::ops::Bound::Included(&from));
+        let all = self.turned.range(from..);
         all.map(|(&(_, request), ())| request)
     }
 
     /// Returns the users whose logins have opened or changed since `earlier`. It skips the
     /// parts that both copies share.
     pub fn users_asked_since(&self, earlier: &Self) -> Vec<UserId> {
-        let mut users = Vec::new();
-        self.by_id.for_each_change(&earlier.by_id, |_, _, now| {
-            users.extend(now.and_then(|open| open.unanswered.user));
-        });
-        users
+        let changed = changes(&earlier.by_id, &self.by_id);
+        changed.filter_map(|change| change.after?.unanswered.user).collect()
     }
 
     /// Returns the challenges that have expired at `now`, the oldest first.
@@ -272,7 +268,7 @@ impl OpenChallenges {
     pub(crate) fn wake(&mut self, request: RequestId, now: Timestamp) {
         self.turned.insert((now, request), ());
         if self.turned.len() > TURNS_KEPT
-            && let Some(&oldest) = self.turned.first().map(|(turned, ())| turned)
+            && let Some(&oldest) = self.turned.get_min().map(|(turned, ())| turned)
         {
             self.turned.remove(&oldest);
         }

@@ -56,7 +56,7 @@ impl AcceptedLogins {
     /// at `now`; if there are still too many, also the oldest others.
     pub(crate) fn note(&mut self, login: AcceptedLogin, now: Timestamp) {
         self.insert(login);
-        while let Some(&(since, mark)) = self.by_time.first().map(|(key, ())| key) {
+        while let Some(&(since, mark)) = self.by_time.get_min().map(|(key, ())| key) {
             if now.ms_since(since) < DECISION_MS && self.by_time.len() <= ACCEPTED_LOGINS_MAX {
                 break;
             }

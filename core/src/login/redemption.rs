@@ -49,7 +49,7 @@ impl Redemptions {
 
     /// Forgets the redemptions whose attempts are old or gone.
     pub(crate) fn expire(&mut self, attempts: &Attempts, now: Timestamp) {
-        while let Some(oldest) = self.by_attempt.first().map(|(_, oldest)| *oldest) {
+        while let Some(oldest) = self.by_attempt.get_min().map(|(_, oldest)| *oldest) {
             if attempts.get(oldest.attempt).is_some_and(|it| now.ms_since(it.time) < REDEEMED_MS) {
                 break;
             }

@@ -55,7 +55,7 @@ impl RecentLogins {
 
     fn of<'a>(&'a self, key: &'a LoginKey) -> impl Iterator<Item = &'a RecentLogin> {
         let first = (key.clone(), DeviceId([0; 16]));
-        let all = self.by_key.range_from(std::ops::Bound::Included(&first));
+        let all = self.by_key.range(first..);
         all.take_while(move |((held, _), _)| held == key).map(|(_, login)| login)
     }
 
@@ -83,7 +83,7 @@ impl RecentLogins {
     /// Forgets all logins of `user`.
     pub(crate) fn forget_user(&mut self, user: UserId) {
         let first = (LoginKey { user, client: None, remote: "".into() }, DeviceId([0; 16]));
-        let keys = self.by_key.range_from(std::ops::Bound::Included(&first)).map(|(key, _)| key);
+        let keys = self.by_key.range(first..).map(|(key, _)| key);
         let theirs: Vec<_> = keys.take_while(|(key, _)| key.user == user).cloned().collect();
         for (key, device) in theirs {
             self.forget(&key, device);
@@ -93,7 +93,8 @@ impl RecentLogins {
     /// Drops logins that have expired at `now`; if there are still too many, also those that expire
     /// first.
     pub(crate) fn forget_old(&mut self, now: Timestamp) {
-        while let Some((expires, key, device)) = self.by_expiry.first().map(|(key, ())| key.clone())
+        while let Some((expires, key, device)) =
+            self.by_expiry.get_min().map(|(key, ())| key.clone())
         {
             if expires > now && self.by_key.len() <= RECENT_LOGINS_MAX {
                 break;

@@ -4,7 +4,6 @@
 //! second factor of one user at one client, and nothing else. [`crate::access::revocation`] says when
 //! it ends early.
 
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use crate::campaign::Standing;
@@ -64,7 +63,7 @@ impl RememberedBrowsers {
 
     /// Those of `user`. Some may have expired.
     pub(crate) fn of(&self, user: UserId) -> impl Iterator<Item = &RememberedBrowser> {
-        let all = self.by_user.range_from(Included(&(user, BrowserId([0; 16]))));
+        let all = self.by_user.range((user, BrowserId([0; 16]))..);
         all.map(|(_, browser)| browser.as_ref()).take_while(move |browser| browser.user == user)
     }
 
@@ -112,7 +111,7 @@ impl RememberedBrowsers {
 
     /// Removes those that have expired at `now`.
     pub(crate) fn forget_expired(&mut self, now: Timestamp) {
-        while let Some(&(until, user, id)) = self.by_end.first().map(|(key, ())| key)
+        while let Some(&(until, user, id)) = self.by_end.get_min().map(|(key, ())| key)
             && until <= now
         {
             self.remove(user, id);

@@ -34,7 +34,7 @@ impl State {
         {
             return;
         }
-        while let Some((&oldest, _)) = self.requirements.first()
+        while let Some(&(oldest, _)) = self.requirements.get_min()
             && self.attempts.get(oldest).is_none_or(|it| self.time.ms_since(it.time) >= REDEEM_MS)
         {
             self.requirements.remove(&oldest);

@@ -27,7 +27,7 @@ pub(crate) struct SmsDedup {
 impl SmsDedup {
     /// Records that `text` has come. Returns whether it is new.
     pub(crate) fn note(&mut self, text: SmsDigest, now: Timestamp) -> bool {
-        while let Some(&(at, oldest)) = self.by_time.first().map(|(key, ())| key) {
+        while let Some(&(at, oldest)) = self.by_time.get_min().map(|(key, ())| key) {
             if now.ms_since(at) < SEEN_SMS_MS && self.by_time.len() < SEEN_SMS_MAX {
                 break;
             }

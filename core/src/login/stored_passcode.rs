@@ -45,7 +45,7 @@ impl StoredPasscodeTable {
         let moving_factors = all.take(TOKEN_STORED_PASSCODES_MAX).collect();
         self.insert(StoredPasscodes { token, client, moving_factors, index });
         while self.by_token.len() > STORED_PASSCODES_MAX
-            && let Some(&oldest @ (_, token, client)) = self.by_age.first().map(|(key, ())| key)
+            && let Some(&oldest @ (_, token, client)) = self.by_age.get_min().map(|(key, ())| key)
         {
             self.by_age.remove(&oldest);
             self.by_token.remove(&(token, client));

@@ -97,7 +97,7 @@ impl UnfinishedLogins {
     /// those that expire first.
     pub(crate) fn keep(&mut self, login: UnfinishedLogin, now: Timestamp) {
         self.insert(login);
-        while let Some(&oldest) = self.by_expiry.first().map(|(key, ())| key) {
+        while let Some(&oldest) = self.by_expiry.get_min().map(|(key, ())| key) {
             if oldest.0 > now && self.by_expiry.len() <= CHALLENGES_MAX {
                 break;
             }

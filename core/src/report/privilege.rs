@@ -16,7 +16,7 @@ use crate::history::retention::Log;
 use crate::id::{CampaignId, ClientId, UserId};
 use crate::limits::ENDED_TENURES_MAX;
 use crate::login::gap::Exception;
-use crate::persistent_map::OrdMap;
+use crate::persistent_map::{OrdMap, changes};
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::time_correction::Shift;
@@ -108,7 +108,7 @@ impl Privileges {
 
     /// Forgets the tenures that ended before `time`, and the oldest if there are too many.
     pub(crate) fn forget_before(&mut self, time: Timestamp) {
-        while let Some((&number, oldest)) = self.ended.first()
+        while let Some(&(number, ref oldest)) = self.ended.get_min()
             && let Some(until) = oldest.until
             && (until < time || self.ended.len() > ENDED_TENURES_MAX)
         {
@@ -123,8 +123,11 @@ impl Privileges {
         let ended =
             |it: &Tenure| Tenure { until: it.until.map(|at| shift.moment(at)), ..begun(it) };
         self.since = shift.moment(self.since);
-        self.current =
-            self.current.iter().map(|(key, all)| (*key, all.iter().map(begun).collect())).collect();
+        self.current = self
+            .current
+            .iter()
+            .map(|(key, all)| (*key, Arc::from_iter(all.iter().map(begun))))
+            .collect();
         self.ended = self.ended.iter().map(|(key, it)| (*key, Arc::new(ended(it)))).collect();
     }
 }
@@ -173,19 +176,20 @@ impl State {
             return;
         }
         let mut holders = Vec::new();
-        self.administrators.for_each_change(&before.administrators, |id, _, _| {
-            holders.push(PrivilegeHolder::User(*id));
-        });
-        self.user_exemptions.for_each_change(&before.exemptions, |(id, _), _, _| {
-            holders.push(PrivilegeHolder::User(*id));
-        });
-        self.clients.for_each_change(&before.clients, |id, _, _| {
-            holders.push(PrivilegeHolder::Client(*id));
-        });
-        self.campaigns.records.for_each_change(&before.campaigns, |_, old, new| {
-            let clients = old.into_iter().chain(new).flat_map(|it| it.grace_clients.iter());
+        for change in changes(&before.administrators, &self.administrators) {
+            holders.push(PrivilegeHolder::User(*change.key));
+        }
+        for change in changes(&before.exemptions, &self.user_exemptions) {
+            holders.push(PrivilegeHolder::User(change.key.0));
+        }
+        for change in changes(&before.clients, &self.clients) {
+            holders.push(PrivilegeHolder::Client(*change.key));
+        }
+        for change in changes(&before.campaigns, &self.campaigns.records) {
+            let campaigns = change.before.into_iter().chain(change.after);
+            let clients = campaigns.flat_map(|it| it.grace_clients.iter());
             holders.extend(clients.copied().map(PrivilegeHolder::Client));
-        });
+        }
         if holders.is_empty() {
             return;
         }
@@ -219,7 +223,7 @@ impl State {
         let register = &mut self.privileges;
         for tenure in before {
             let until = Some(tenure.until.map_or(now, |end| end.min(now)));
-            let number = register.ended.last().map_or(0, |(number, _)| number + 1);
+            let number = register.ended.get_max().map_or(0, |(number, _)| number + 1);
             register.ended.insert(number, Arc::new(Tenure { until, ..tenure }));
         }
         if current.is_empty() {

@@ -4,7 +4,7 @@
 //! batches. The same code fills them from the logs that exist at an upgrade.
 
 use std::collections::BTreeMap;
-use std::ops::{Bound, Range};
+use std::ops::Range;
 use std::sync::Arc;
 
 use smol_str::SmolStr;
@@ -222,7 +222,7 @@ fn of_days(
     table: &OrdMap<(Day, u32), u32>,
     days: Range<Day>,
 ) -> impl Iterator<Item = (Day, u32, u32)> + use<'_> {
-    let rows = table.range_from(Bound::Included(&(days.start, 0)));
+    let rows = table.range((days.start, 0)..);
     rows.take_while(move |((day, _), _)| *day < days.end)
         .map(|(&(day, key), &count)| (day, key, count))
 }

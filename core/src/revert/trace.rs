@@ -12,7 +12,7 @@ use crate::access::Holder;
 use crate::access::role::Grant;
 use crate::command::ChangeUser;
 use crate::id::{AccessId, UserId};
-use crate::persistent_map::OrdMap;
+use crate::persistent_map::{Change, OrdMap, changes};
 use crate::state::State;
 
 /// The marker of a user who has any role, also through a group.
@@ -85,8 +85,8 @@ impl Tracer {
                 edits.push(decision);
             }
         }
-        state.administrators.for_each_change(&self.administrators, |user, before, after| {
-            let user = RecordKey::User(*user);
+        for Change { key, before, after } in changes(&self.administrators, &state.administrators) {
+            let user = RecordKey::User(*key);
             match before.zip(after) {
                 None => {
                     edits.push(switch(user, IS_ADMINISTRATOR, SlotKind::Marker, after.is_some()))
@@ -96,7 +96,7 @@ impl Tracer {
                 }
                 Some(_) => {}
             }
-        });
+        }
         Arc::new(Trace { subject, reversal, edits, sign_in: self.sign_in, is_privileged, reverts })
     }
 }

@@ -1,7 +1,6 @@
 //! The settings of the portal: how it looks, and what people may do there.
 
 use std::collections::BTreeSet;
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use super::{Kind, Setting, Settings, Value};
@@ -187,7 +186,7 @@ impl Settings {
     fn value_for(&self, row: &Setting, groups: &[Arc<str>]) -> Value {
         // A user may be in a thousand groups, and few have a value.
         let prefix = Arc::<str>::from(format!("{}:", row.key));
-        let values = self.values.range_from(Included(&prefix));
+        let values = self.values.range(prefix.clone()..);
         let mut values =
             values.map_while(|(key, value)| Some((key.strip_prefix(&*prefix)?, value)));
         let first = values.find(|(group, _)| groups.iter().any(|own| **own == **group));

@@ -5,8 +5,6 @@
 //!
 //! Below feature level 6, `apply` holds all leavers beyond a limit for each hour, and nodes approve them.
 
-use std::ops::Bound::Included;
-
 use super::index::FIRST_USER;
 use super::{Presence, SourceLink, Standing, SyncSource};
 use crate::id::{SourceId, UserId};
@@ -73,7 +71,7 @@ impl State {
         now: Timestamp,
     ) -> bool {
         let first = (Timestamp(now.0.saturating_sub(LEAVER_WINDOW_MS)), FIRST_USER);
-        let recent = self.link_index(id).flat_map(|it| it.counted.range_from(Included(&first)));
+        let recent = self.link_index(id).flat_map(|it| it.counted.range(first..));
         let earlier = recent.count() + self.waiting_count(id);
         u32::try_from(earlier.saturating_add(leavers)).unwrap_or(u32::MAX) > source.leaver_limit
     }
@@ -82,7 +80,7 @@ impl State {
     pub fn waiting_leavers(&self, source: SourceId) -> impl Iterator<Item = UserEntry<'_>> {
         let first = (self.approved_hold(source) + 1, FIRST_USER);
         self.link_index(source)
-            .flat_map(move |index| index.waiting.range_from(Included(&first)))
+            .flat_map(move |index| index.waiting.range(first..))
             .filter_map(|(&(_, id), ())| self.entry(id))
     }
 

@@ -112,7 +112,7 @@ impl State {
     }
 
     pub(super) fn has_candidates(&self, id: SourceId) -> bool {
-        self.sources.records.get(&id).is_some_and(|record| record.candidates.first().is_some())
+        self.sources.records.get(&id).is_some_and(|record| record.candidates.get_min().is_some())
     }
 
     /// The listed pair of `user` and `person`.

@@ -3,7 +3,6 @@
 //! Providers re-create a group by emptying and deleting it. The former members lose what the group gave them
 //! at once, but its group policies and campaigns still restrict them until somebody approves.
 
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use super::index::FIRST_USER;
@@ -84,9 +83,7 @@ impl State {
         let group = departure.group;
         let Some(name) = self.group(group).map(|it| it.name.clone()) else { return };
         let first = (group, Timestamp(self.time.0.saturating_sub(RECENT_MS)), FIRST_USER);
-        let recent = self
-            .link_index(source)
-            .flat_map(|it| it.recent_departures.range_from(Included(&first)));
+        let recent = self.link_index(source).flat_map(|it| it.recent_departures.range(first..));
         let recent = recent.take_while(|((of, ..), ())| *of == group);
         for id in recent.map(|(&(.., id), ())| id).collect::<Vec<_>>() {
             let is_member = self.user(id).is_some_and(|user| user.is_in(&name));

@@ -1,6 +1,5 @@
 //! Finds the users of a source without a scan. Everything here is derived from their links.
 
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use super::{SourceLink, Standing};
@@ -94,8 +93,7 @@ impl State {
     /// The users of a SCIM source that have this external id.
     pub fn users_by_external_id(&self, source: SourceId, external_id: &str) -> Vec<UserEntry<'_>> {
         let first = (Arc::<str>::from(external_id), FIRST_USER);
-        let all =
-            self.link_index(source).flat_map(|it| it.external_ids.range_from(Included(&first)));
+        let all = self.link_index(source).flat_map(|it| it.external_ids.range(first.clone()..));
         let all = all.take_while(|((id, _), ())| **id == *external_id);
         all.filter_map(|(&(_, id), ())| self.entry(id)).collect()
     }
@@ -107,7 +105,7 @@ impl State {
         group: ObjectId,
     ) -> impl Iterator<Item = UserEntry<'_>> {
         self.link_index(source)
-            .flat_map(move |index| index.members.range_from(Included(&(group, FIRST_USER))))
+            .flat_map(move |index| index.members.range((group, FIRST_USER)..))
             .take_while(move |((of, _), ())| *of == group)
             .filter_map(|(&(_, id), ())| self.entry(id))
     }

@@ -8,7 +8,6 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use super::index::FIRST_USER;
@@ -173,8 +172,7 @@ impl State {
     /// The memberships of a source that wait for an approval, the earliest first.
     pub fn waiting_departures(&self, source: SourceId) -> impl Iterator<Item = (UserId, GroupId)> {
         let first = (self.approved_hold(source) + 1, FIRST_USER, GroupId([0; 16]));
-        let all =
-            self.link_index(source).flat_map(move |it| it.departures.range_from(Included(&first)));
+        let all = self.link_index(source).flat_map(move |it| it.departures.range(first..));
         all.map(|(&(_, user, group), ())| (user, group))
     }
 

@@ -96,7 +96,8 @@ impl Sources {
         for (&id, old) in self.records.clone().iter() {
             let Some(record) = self.record_mut(id) else { continue };
             record.status.correct_time(shift);
-            let groups = old.groups.iter().map(|(&id, group)| (id, group.corrected(shift).into()));
+            let groups =
+                old.groups.iter().map(|(&id, group)| (id, Arc::new(group.corrected(shift))));
             record.groups = groups.collect();
         }
     }

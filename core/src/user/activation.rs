@@ -107,7 +107,7 @@ impl Activations {
     fn invite(&mut self, activation: Activation, now: Timestamp, max: usize) {
         self.forget_code_of(activation.user);
         self.insert(activation);
-        while let Some(&(expires, digest)) = self.by_expiry.first().map(|(key, ())| key) {
+        while let Some(&(expires, digest)) = self.by_expiry.get_min().map(|(key, ())| key) {
             if expires > now && self.by_digest.len() <= max {
                 break;
             }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::id::{SourceId, UserId};
-use crate::persistent_map::OrdMap;
+use crate::persistent_map::{Change, OrdMap, changes};
 use crate::sha256::sha256;
 use crate::sparse::Sparse;
 use crate::state::State;
@@ -52,7 +52,7 @@ impl People {
     /// were added or are gone. What changes with each login does not count, such as a wrong guess.
     pub fn changed_since(&self, earlier: &Self) -> BTreeSet<UserId> {
         let mut changed = BTreeSet::new();
-        self.users.for_each_change(&earlier.users, |id, before, after| {
+        for Change { key, before, after } in changes(&earlier.users, &self.users) {
             let is_same = before.zip(after).is_some_and(|(before, after)| {
                 (&before.name, &before.names, &before.profile, &before.devices)
                     == (&after.name, &after.names, &after.profile, &after.devices)
@@ -63,10 +63,9 @@ impl People {
                     && origin(before) == origin(after)
             });
             if !is_same {
-                changed.insert(*id);
+                changed.insert(*key);
             }
-        });
-
+        }
         changed
     }
 }

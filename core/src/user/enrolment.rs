@@ -4,7 +4,6 @@
 //! [`Asker::Trial`]. The entry that decides this login adds the method, and removes what it replaces.
 //! Until then it blocks nothing. Nobody needs to tidy up: after a while it is forgotten.
 
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use crate::id::{AccessId, DeviceId, EnrolmentId, UserId};
@@ -60,7 +59,7 @@ impl Enrolments {
 
     /// The enrolments of `user`.
     pub fn of_user(&self, user: UserId) -> impl Iterator<Item = (EnrolmentId, &Arc<Enrolment>)> {
-        let all = self.by_user.range_from(Included(&(user, EnrolmentId([0; 16]))));
+        let all = self.by_user.range((user, EnrolmentId([0; 16]))..);
         let all = all.take_while(move |((whose, _), ())| *whose == user);
         all.filter_map(|(&(_, id), ())| Some((id, self.get(id)?)))
     }
@@ -82,7 +81,7 @@ impl Enrolments {
         {
             self.take(first);
         }
-        while let Some(&(until, first)) = self.by_end.first().map(|(key, ())| key) {
+        while let Some(&(until, first)) = self.by_end.get_min().map(|(key, ())| key) {
             if until > now && self.by_id.len() <= ENROLMENTS_MAX {
                 break;
             }

@@ -3,7 +3,6 @@
 //! Old files still use such a name. So no import adds it again, and if somebody else gets it, the phones of
 //! the former owner do not come with it.
 
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use smol_str::SmolStr;
@@ -24,8 +23,7 @@ impl State {
     pub(super) fn former_owners(&self, name: &FullName) -> Vec<Option<UserId>> {
         let first = (digest(name.user.as_str()), SmolStr::default());
         let mut found = Vec::new();
-        for ((user, domain), owners) in self.restrictions.former_names.range_from(Included(&first))
-        {
+        for ((user, domain), owners) in self.restrictions.former_names.range(first.clone()..) {
             if *user != first.0 {
                 break;
             }

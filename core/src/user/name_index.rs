@@ -10,7 +10,6 @@
 
 use std::borrow::Cow;
 use std::fmt;
-use std::ops::Bound;
 
 use smol_str::SmolStr;
 use unicode_normalization::UnicodeNormalization;
@@ -149,7 +148,7 @@ impl Names {
     /// All names that are `user` without their domain, and who has them.
     pub(crate) fn like(&self, user: &UserName) -> impl Iterator<Item = (&FullName, UserId)> {
         let first = FullName { user: user.clone(), domain: SmolStr::default() };
-        let names = self.holders.range_from(Bound::Included(&first));
+        let names = self.holders.range(first.clone()..);
         names.take_while(move |(name, _)| name.user == first.user).map(|(name, id)| (name, *id))
     }
 }

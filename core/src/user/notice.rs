@@ -5,7 +5,6 @@
 //! object by a link. The leader sends each notice; the log says which were sent. If the leader dies
 //! meanwhile, the next one may send a notice again, but none is lost.
 
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use crate::factor::Factor;
@@ -161,13 +160,13 @@ impl Notices {
 
     /// The numbers of the notices of `user`, the oldest first.
     pub(crate) fn of_user(&self, user: UserId) -> impl Iterator<Item = u64> {
-        let all = self.by_user.range_from(Included(&(user, 0)));
+        let all = self.by_user.range((user, 0)..);
         all.take_while(move |((whose, _), ())| *whose == user).map(|(&(_, number), ())| number)
     }
 
     /// Forgets the notices whose links have expired at `now`.
     pub(crate) fn forget_expired(&mut self, now: Timestamp) {
-        while let Some((&first, oldest)) = self.by_number.first()
+        while let Some(&(first, ref oldest)) = self.by_number.get_min()
             && now.ms_since(oldest.time) >= NOTICE_MS
         {
             self.remove(first);
@@ -306,7 +305,7 @@ impl State {
         let displaced = match self.rules().limits_notices_by_user {
             true => self.displaced_notice(notice.user),
             false if self.notices.by_number.len() < NOTICES_MAX => None,
-            false => self.notices.by_number.first().map(|(oldest, _)| *oldest),
+            false => self.notices.by_number.get_min().map(|(oldest, _)| *oldest),
         };
         if let Some(displaced) = displaced {
             self.notices.remove(displaced);

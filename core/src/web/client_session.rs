@@ -3,7 +3,6 @@
 //! The state has only their digests, which are not keyed, so they outlast a new data key. A check needs
 //! no entry of the log. [`crate::access::revocation`] says when they end early.
 
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use crate::client::SecondFactor;
@@ -93,7 +92,7 @@ impl ClientSessions {
 
     fn from(&self, user: UserId, client: ClientId) -> impl Iterator<Item = &ClientSession> {
         let first = (user, client, (Timestamp(0), AccessId([0; 16])));
-        let keys = self.by_user.range_from(Included(&first));
+        let keys = self.by_user.range(first..);
         keys.filter_map(|((_, _, (_, id)), ())| self.by_id.get(id).map(Arc::as_ref))
     }
 
@@ -137,7 +136,7 @@ impl ClientSessions {
 
     /// Removes those that have expired at `now`; if there is still no room, also the one that ends first.
     pub(crate) fn forget_expired(&mut self, now: Timestamp) {
-        while let Some(&(until, id)) = self.by_end.first().map(|(key, ())| key)
+        while let Some(&(until, id)) = self.by_end.get_min().map(|(key, ())| key)
             && (until <= now || self.by_id.len() >= CLIENT_SESSIONS_MAX)
         {
             self.remove(id);

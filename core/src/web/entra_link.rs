@@ -4,7 +4,6 @@
 //! So a wrong match lets that user into somebody else's account. Ids decide. A name can change hands, so
 //! it counts only for a user who has no id yet, and only with its whole domain.
 
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use crate::client::is_guid;
@@ -62,7 +61,7 @@ impl EntraLinks {
     /// Those of `user`, by account.
     pub fn of(&self, user: UserId) -> impl Iterator<Item = &EntraLink> {
         let first = (user, EntraAccount::default());
-        let keys = self.by_user.range_from(Included(&first));
+        let keys = self.by_user.range(first..);
         let keys = keys.take_while(move |((of, _), ())| *of == user);
         keys.filter_map(|((_, account), ())| self.by_account.get(account))
     }

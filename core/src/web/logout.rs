@@ -4,7 +4,6 @@
 //! remembers the sessions that have entered it until something ends them. They then wait here until the
 //! leader has delivered the news, so a new leader goes on where the old one stopped.
 
-use std::ops::Bound::Included;
 use std::sync::Arc;
 
 use crate::id::{AccessId, ClientId, UserId};
@@ -51,7 +50,7 @@ impl Logouts {
     /// What `client` has not been told yet, by user.
     pub fn pending_at(&self, client: ClientId) -> impl Iterator<Item = PendingLogout> {
         let first = (client, UserId([0; 16]), AccessId([0; 16]));
-        let all = self.pending.range_from(Included(&first));
+        let all = self.pending.range(first..);
         all.map(|(&(client, user, sid), &since)| PendingLogout { client, user, sid, since })
             .take_while(move |logout| logout.client == client)
     }
@@ -70,7 +69,7 @@ impl Logouts {
     }
 
     fn entered_from(&self, first: UserId) -> impl Iterator<Item = Entered> {
-        let rows = self.entered.range_from(Included(&(first, ClientId([0; 16]))));
+        let rows = self.entered.range((first, ClientId([0; 16]))..);
         rows.flat_map(|(&(user, client), sids)| {
             sids.iter().map(move |&sid| Entered { user, client, sid })
         })
@@ -110,7 +109,7 @@ impl Logouts {
         is_meant: impl Fn(ClientId, AccessId) -> bool,
         now: Timestamp,
     ) {
-        let rows = self.entered.range_from(Included(&(user, ClientId([0; 16]))));
+        let rows = self.entered.range((user, ClientId([0; 16]))..);
         let rows = rows.take_while(|((of, _), _)| *of == user);
         for (client, sids) in rows.map(|(key, sids)| (key.1, sids.clone())).collect::<Vec<_>>() {
             let (ended, kept): (Vec<_>, Vec<_>) =

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use data_encoding::BASE64URL_NOPAD;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 use watchword_base::clock;
 use watchword_core::State;
 use watchword_core::id::SigningKeyId;
 use watchword_core::web::{KeyPurpose, SigningKey};
+use watchword_keys::jwt;
 use watchword_keys::signing::RsaSigner;
 use watchword_keys::{KeyError, Owner};
 
@@ -44,10 +44,7 @@ impl Signer {
     /// When the library fails.
     pub fn sign_token(&self, kind: &str, claims: &Value) -> Result<String, Error> {
         let header = json!({"alg": "RS256", "typ": kind, "kid": self.key_id()});
-        let encoded = |part: &Value| BASE64URL_NOPAD.encode(part.to_string().as_bytes());
-        let signed = format!("{}.{}", encoded(&header), encoded(claims));
-        let signature = BASE64URL_NOPAD.encode(&self.sign(signed.as_bytes())?);
-        Ok(format!("{signed}.{signature}"))
+        jwt::token(&header, claims, |signed| self.sign(signed))
     }
 
     /// Its `kid`. Entra wants that in base64, and these 32 hexadecimal digits are valid in both its

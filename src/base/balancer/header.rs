@@ -3,6 +3,9 @@
 //!
 //! Only the source counts. The transport is ignored, because nginx writes `TCP4` for datagrams, too.
 //! The optional fields of version 2 are skipped.
+//!
+//! `ppp` 2.3 refuses what nginx writes when it passes on an IPv6 sender over IPv4:
+//! `PROXY TCP6 2001:db8::1 127.0.0.1 …`.
 
 use std::net::{IpAddr, SocketAddr};
 

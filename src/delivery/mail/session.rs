@@ -1,7 +1,8 @@
 //! One connection to a mail server (RFC 5321), with STARTTLS (RFC 3207) and AUTH (RFC 4954).
 //!
-//! lettre has an SMTP client, too. But it cannot use our TLS configuration, and does not say which
-//! command a server has refused. That decides whether one recipient is the cause, or all mail fails.
+//! lettre's client cannot use our TLS configuration, and does not say which command a server has
+//! refused. That decides whether one recipient is the cause, or all mail fails. `mail-send` 0.7 tries
+//! the password again after "454 too many login attempts", and calls a closed connection a bad reply.
 
 use std::io;
 use std::sync::Arc;

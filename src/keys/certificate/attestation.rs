@@ -9,16 +9,14 @@ use watchword_core::limits::ATTESTATION_ROOT_BYTES_MAX;
 use watchword_core::time::Timestamp;
 use watchword_core::user::strength::{AttestationFailure, PasskeyModel};
 use webpki::{EndEntityCert, ExtendedKeyUsageValidator, KeyPurposeIdIter, aws_lc_rs};
+use x509_parser::asn1_rs::{FromDer, Oid, oid};
+use x509_parser::prelude::X509Certificate;
 
-use super::fields::{COMMON_NAME, Fields, ORGANISATION, extension, name_part};
-use super::file::asn1::Value;
+use super::fields::{self, display_name, first_text, is_issued_by, parse};
 use super::{FormatError, certificates_in, fingerprint, provider};
 
-const COUNTRY: &str = "2.5.4.6";
-const UNIT: &str = "2.5.4.11";
-const BASIC_CONSTRAINTS: &str = "2.5.29.19";
 /// `id-fido-gen-ce-aaguid`.
-const AAGUID: &str = "1.3.6.1.4.1.45724.1.1.4";
+const AAGUID: Oid<'static> = oid!(1.3.6.1.4.1.45724.1.1.4);
 /// Certificates between an authenticator's own and the root.
 const INTERMEDIATES_MAX: usize = 4;
 
@@ -52,7 +50,7 @@ impl<'a> AttestationChain<'a> {
         let roots = roots.iter().map(|root| CertificateDer::from(&**root));
         // The library does not read the dates of a root.
         let roots: Vec<_> =
-            roots.filter(|root| Fields::of(root).is_some_and(|it| it.end >= now)).collect();
+            roots.filter(|root| parse(root).is_some_and(|it| fields::end(&it) >= now)).collect();
         let (fingerprints, anchors): (Vec<_>, Vec<_>) = roots
             .iter()
             .filter_map(|it| Some((fingerprint(it), webpki::anchor_from_trusted_cert(it).ok()?)))
@@ -72,7 +70,10 @@ impl<'a> AttestationChain<'a> {
 
     /// The model that the authenticator's certificate names.
     pub fn model(&self) -> Option<PasskeyModel> {
-        Value::new(&extension(&self.own, AAGUID)?).bytes()?.try_into().ok()
+        let own = parse(&self.own)?;
+        let extension = own.get_extension_unique(&AAGUID).ok()??;
+        let (_, model) = <&[u8]>::from_der(extension.value).ok()?;
+        model.try_into().ok()
     }
 
     /// Whether the authenticator's certificate has signed `message`. `algorithm` is a number of COSE.
@@ -91,11 +92,15 @@ impl<'a> AttestationChain<'a> {
 
     /// Whether the authenticator's certificate may sign a `packed` attestation for `model` (section 8.2.1).
     pub fn may_attest(&self, model: &PasskeyModel) -> bool {
-        let Some(Fields { subject, .. }) = Fields::of(&self.own) else { return false };
-        [COUNTRY, ORGANISATION, COMMON_NAME].iter().all(|oid| name_part(&subject, oid).is_some())
-            && name_part(&subject, UNIT).as_deref() == Some("Authenticator Attestation")
-            && extension(&self.own, BASIC_CONSTRAINTS).is_some()
-            && (extension(&self.own, AAGUID).is_none() || self.model() == Some(*model))
+        let Some(own) = parse(&self.own) else { return false };
+        let subject = own.subject();
+        let names_no_model = matches!(own.get_extension_unique(&AAGUID), Ok(None));
+        first_text(subject.iter_country()).is_some()
+            && first_text(subject.iter_organization()).is_some()
+            && first_text(subject.iter_common_name()).is_some()
+            && first_text(subject.iter_organizational_unit()) == Some("Authenticator Attestation")
+            && matches!(own.basic_constraints(), Ok(Some(_)))
+            && (names_no_model || self.model() == Some(*model))
     }
 }
 
@@ -155,7 +160,7 @@ pub enum RootError {
 impl AttestationRoot {
     /// `None` if this is not a certificate.
     pub fn of(der: &[u8]) -> Option<Self> {
-        Fields::of(&CertificateDer::from(der)).as_ref().map(Self::with)
+        parse(&CertificateDer::from(der)).as_ref().map(Self::with)
     }
 
     /// The certificates in a file, in DER.
@@ -171,10 +176,10 @@ impl AttestationRoot {
     }
 
     fn checked(certificate: &CertificateDer<'_>, now: Timestamp) -> Result<Arc<[u8]>, RootError> {
-        let fields = Fields::of(certificate).ok_or(FormatError::Damaged)?;
-        let Self { subject, end } = Self::with(&fields);
+        let parsed = parse(certificate).ok_or(FormatError::Damaged)?;
+        let Self { subject, end } = Self::with(&parsed);
         // Some makers publish a self-signed attestation certificate in place of a root.
-        if fields.issuer != fields.subject && !is_authority(certificate) {
+        if !is_issued_by(&parsed, &parsed) && !parsed.is_ca() {
             return Err(RootError::NoAuthority(subject));
         }
         if end < now {
@@ -187,18 +192,11 @@ impl AttestationRoot {
         Ok(der.into())
     }
 
-    fn with(fields: &Fields) -> Self {
-        let parts = [ORGANISATION, COMMON_NAME].map(|oid| name_part(&fields.subject, oid));
-        let parts: Vec<_> = parts.into_iter().flatten().collect();
-        let subject = if parts.is_empty() { "(no name)".to_owned() } else { parts.join(", ") };
-        Self { subject, end: fields.end }
+    fn with(certificate: &X509Certificate<'_>) -> Self {
+        let name = display_name(certificate.subject());
+        let subject = if name.is_empty() { "(no name)".to_owned() } else { name };
+        Self { subject, end: fields::end(certificate) }
     }
-}
-
-fn is_authority(certificate: &CertificateDer<'_>) -> bool {
-    let constraints = extension(certificate, BASIC_CONSTRAINTS);
-    let items = constraints.and_then(|value| Value::new(&value).items()).unwrap_or_default();
-    items.first().and_then(|first| first.read(|reader| reader.read_bool())) == Some(true)
 }
 
 #[cfg(test)]

@@ -6,15 +6,9 @@
 use std::fmt;
 
 use rustls::pki_types::CertificateDer;
+use x509_parser::prelude::{AttributeTypeAndValue, GeneralName, SubjectAlternativeName};
 
-use super::fields::{COMMON_NAME, Fields, extension, name_values};
-use super::file::asn1::Value;
-
-const ALTERNATIVE_NAME: &str = "2.5.29.17";
-const EXTENDED_KEY_USAGE: &str = "2.5.29.37";
-const SERVER_AUTHENTICATION: &str = "1.3.6.1.5.5.7.3.1";
-/// The tag of a `dNSName` among the alternative names (RFC 5280 section 4.2.1.6).
-const DNS_NAME: u8 = 0x82;
+use super::fields::parse;
 
 /// Why Windows may refuse a certificate in EAP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,14 +26,12 @@ pub enum EapDefect {
 impl EapDefect {
     /// All that `certificate` has. Empty if it is not a certificate.
     pub fn of(certificate: &CertificateDer<'_>) -> Vec<Self> {
-        let Some(Fields { subject, .. }) = Fields::of(certificate) else { return Vec::new() };
-        let items = |oid| Value::new(&extension(certificate, oid)?).items();
-        let is_empty = Value::new(&subject).content().is_none_or(<[u8]>::is_empty);
-        let has_wildcard = name_values(&subject, COMMON_NAME).iter().any(is_wildcard);
-        let usages = items(EXTENDED_KEY_USAGE).unwrap_or_default();
-        let is_server = usages.iter().filter_map(Value::oid).any(|it| it == SERVER_AUTHENTICATION);
-        let lacks_dns_name = items(ALTERNATIVE_NAME)
-            .is_some_and(|names| !names.iter().any(|name| name.0.starts_with(&[DNS_NAME])));
+        let Some(parsed) = parse(certificate) else { return Vec::new() };
+        let is_empty = parsed.subject().iter().next().is_none();
+        let has_wildcard = parsed.subject().iter_common_name().any(is_wildcard);
+        let is_server = matches!(parsed.extended_key_usage(), Ok(Some(it)) if it.value.server_auth);
+        let lacks_dns_name =
+            matches!(parsed.subject_alternative_name(), Ok(Some(it)) if !has_dns_name(it.value));
         let defects = [
             is_empty.then_some(Self::EmptySubject),
             has_wildcard.then_some(Self::WildcardCommonName),
@@ -63,8 +55,12 @@ impl fmt::Display for EapDefect {
 }
 
 /// A `PrintableString` cannot hold a star, so some CAs write such a name in UTF-16.
-fn is_wildcard(name: &Value) -> bool {
-    matches!(name.content(), Some([b'*', ..] | [0, b'*', ..]))
+fn is_wildcard(name: &AttributeTypeAndValue<'_>) -> bool {
+    matches!(name.as_slice(), [b'*', ..] | [0, b'*', ..])
+}
+
+fn has_dns_name(names: &SubjectAlternativeName<'_>) -> bool {
+    names.general_names.iter().any(|name| matches!(name, GeneralName::DNSName(_)))
 }
 
 #[cfg(test)]

@@ -8,8 +8,9 @@ use rustls::pki_types::{CertificateDer, UnixTime};
 use watchword_base::clock::rfc3339;
 use watchword_core::time::{DAY_MS, Timestamp};
 use webpki::{EndEntityCert, Error, KeyUsage};
+use x509_parser::prelude::X509Certificate;
 
-use super::fields::Fields;
+use super::fields::{self, parse};
 use super::provider;
 
 /// A node warns in the last fifth of a certificate's life. ACME clients renew when a third or a half
@@ -35,10 +36,8 @@ pub enum ExpiryWarning {
 impl ExpiryWarning {
     /// Returns the most urgent warning about a chain. `None`: all are valid for long enough.
     pub fn of(chain: &[CertificateDer<'_>], now: Timestamp) -> Option<Self> {
-        let is_due = |Fields { begin, end, .. }: &Fields| {
-            end.ms_since(now) <= (end.ms_since(*begin) / SOON_SHARE).min(SOON_MS_MAX)
-        };
-        let end = chain.iter().filter_map(Fields::of).filter(is_due).map(|one| one.end).min()?;
+        let due = chain.iter().filter_map(parse).filter(|one| expires_soon(one, now));
+        let end = due.map(|one| fields::end(&one)).min()?;
         Some(match end < now {
             true => Self::Over(end),
             false => Self::Soon { end, days: end.ms_since(now) / DAY_MS },
@@ -116,7 +115,7 @@ impl From<Error> for CertificateDefect {
 pub fn end<'a>(
     certificates: impl IntoIterator<Item = &'a CertificateDer<'a>>,
 ) -> Option<Timestamp> {
-    certificates.into_iter().filter_map(Fields::of).map(|one| one.end).min()
+    certificates.into_iter().filter_map(parse).map(|one| fields::end(&one)).min()
 }
 
 /// Returns why no client accepts `certificate` as that of a server. The issuer does not matter.
@@ -137,6 +136,12 @@ fn verify(certificate: &CertificateDer<'_>, time: UnixTime) -> Result<(), Error>
 
 fn timestamp(time: UnixTime) -> Timestamp {
     Timestamp(time.as_secs().saturating_mul(1000))
+}
+
+fn expires_soon(certificate: &X509Certificate<'_>, now: Timestamp) -> bool {
+    let end = fields::end(certificate);
+    let lifetime = end.ms_since(fields::begin(certificate));
+    end.ms_since(now) <= (lifetime / SOON_SHARE).min(SOON_MS_MAX)
 }
 
 #[cfg(test)]

@@ -24,7 +24,8 @@ fn licences_are_acceptable() {
 }
 
 /// Whether an SPDX expression leaves a way to use the work under [`LICENCES`] alone; `None` when it
-/// is malformed. A slash stands for OR in old manifests. An exception only ever permits more.
+/// is malformed. A slash stands for OR in old manifests. An exception, or a plus for later
+/// versions, only ever permits more.
 fn is_acceptable(expression: &str) -> Option<bool> {
     let spaced = expression.replace('(', " ( ").replace(')', " ) ").replace('/', " OR ");
     let mut words = spaced.split_whitespace().peekable();
@@ -57,7 +58,7 @@ fn one(words: &mut Words<'_>) -> Option<bool> {
             words.next_if_eq(&")").map(|_| acceptable)?
         }
         ")" | "AND" | "OR" | "WITH" => return None,
-        licence => LICENCES.contains(&licence),
+        licence => LICENCES.contains(&licence.trim_end_matches('+')),
     };
     if words.next_if_eq(&"WITH").is_some() {
         words.next()?;

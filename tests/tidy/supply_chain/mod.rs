@@ -108,13 +108,16 @@ fn the_program_and_the_tests_share_one_build() {
     assert!(apart.is_empty(), "the tests have more features of {apart:?}: see Cargo.toml");
 }
 
-/// All that `core` may be built on: data structures, serialisation, hashes, text.
+/// All that `core` may be built on: data structures, serialisation, hashes, text. `imbl` brings a
+/// generator for sorting its vectors; its seed is fixed, and `core` uses only the ordered map.
 const CORE_MAY_USE: &[&str] = &[
+    "archery",
     "arrayvec",
     "aws-lc-rs",
     "aws-lc-sys",
     "bincode",
     "block-buffer",
+    "bytemuck",
     "cfg-if",
     "cmov",
     "const-oid",
@@ -123,11 +126,17 @@ const CORE_MAY_USE: &[&str] = &[
     "ctutils",
     "data-encoding",
     "digest",
+    "equivalent",
     "hmac",
     "hybrid-array",
+    "imbl",
+    "imbl-sized-chunks",
     "ipnet",
     "proc-macro2",
     "quote",
+    "rand_core",
+    "rand_xoshiro",
+    "safe_arch",
     "serde",
     "serde_core",
     "serde_derive",
@@ -145,6 +154,7 @@ const CORE_MAY_USE: &[&str] = &[
     "untrusted",
     "unty",
     "watchword-core",
+    "wide",
     "zeroize",
 ];
 

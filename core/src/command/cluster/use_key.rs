@@ -56,7 +56,7 @@ impl Apply for UseKey {
             return Err(Refusal::NodesChanged(node));
         }
         // The node has read the state before the upgrade was finished.
-        if fingerprint_key.is_none() && state.fingerprints.tokens.len() > 0 {
+        if fingerprint_key.is_none() && !state.fingerprints.tokens.is_empty() {
             return Err(Refusal::ChangedMeanwhile);
         }
         state.fingerprints.key.clone_from(fingerprint_key);

@@ -86,7 +86,7 @@ pub(in crate::command) fn refuse_abandoned(state: &mut State, at: Moment) {
 impl State {
     /// The oldest step whose user has not answered, and cannot at `now`. A checkpoint ends its login.
     pub fn abandoned_step(&self, now: Timestamp) -> Option<u64> {
-        let (&number, ()) = self.attempts.awaited.first()?;
+        let &(number, ()) = self.attempts.awaited.get_min()?;
         let is_over = |step: &Attempt| now.ms_since(step.time) >= CHALLENGE_MS_MAX;
         self.attempts.get(number).is_none_or(is_over).then_some(number)
     }

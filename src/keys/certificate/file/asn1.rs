@@ -1,14 +1,11 @@
-//! Takes ASN.1 values apart. It accepts BER, because Java and NSS write PFX files in that.
+//! Takes ASN.1 values apart. It accepts BER, because Bouncy Castle and NSS write PFX files in that.
 
 use yasna::{ASN1Result, BERReader};
 use zeroize::Zeroizing;
 
-/// The first bytes of a sequence, of a set, and of the tag `[0]` around other values.
+/// The first bytes of a sequence, and of the tag `[0]` around other values.
 const SEQUENCE: u8 = 0x30;
-const SET: u8 = 0x31;
 const TAGGED: u8 = 0xa0;
-/// The first byte of the tag `[3]`, in which a certificate has its extensions.
-const EXTENSIONS: u8 = 0xa3;
 /// Stands in place of a length: two zero bytes end the value.
 const INDEFINITE: u8 = 0x80;
 /// How deeply values of indefinite length may be nested.
@@ -17,15 +14,15 @@ const DEPTH_MAX: usize = 32;
 const ITEMS_MAX: usize = 10_000;
 
 /// One encoded value. Each method returns `None` if the value has another type.
-pub(in crate::certificate) struct Value(pub(in crate::certificate) Zeroizing<Vec<u8>>);
+pub(super) struct Value(pub(super) Zeroizing<Vec<u8>>);
 
 impl Value {
-    pub(in crate::certificate) fn new(encoded: &[u8]) -> Self {
+    pub(super) fn new(encoded: &[u8]) -> Self {
         Self(Zeroizing::new(encoded.to_vec()))
     }
 
     /// Reads the value with one of the library's functions.
-    pub(in crate::certificate) fn read<T>(
+    pub(super) fn read<T>(
         &self,
         read: impl FnOnce(BERReader<'_, '_>) -> ASN1Result<T>,
     ) -> Option<T> {
@@ -33,43 +30,22 @@ impl Value {
     }
 
     /// The items of a sequence.
-    pub(in crate::certificate) fn items(&self) -> Option<Vec<Self>> {
+    pub(super) fn items(&self) -> Option<Vec<Self>> {
         self.inside(SEQUENCE)
     }
 
-    /// The items of a set.
-    pub(in crate::certificate) fn members(&self) -> Option<Vec<Self>> {
-        self.inside(SET)
-    }
-
-    /// What follows the tag and the length, whatever the type.
-    pub(in crate::certificate) fn content(&self) -> Option<&[u8]> {
-        Some(split(&self.0, 0)?.0)
-    }
-
-    /// The content of a string in ASCII or UTF-8.
-    pub(in crate::certificate) fn text(&self) -> Option<String> {
-        let text = String::from_utf8(self.content()?.to_vec()).ok();
-        text.filter(|text| !text.contains(char::is_control))
-    }
-
     /// The values inside the tag `[0]`.
-    pub(in crate::certificate) fn tagged(&self) -> Option<Vec<Self>> {
+    pub(super) fn tagged(&self) -> Option<Vec<Self>> {
         self.inside(TAGGED)
     }
 
-    /// The items of the sequence inside the tag `[3]`.
-    pub(in crate::certificate) fn extensions(&self) -> Option<Vec<Self>> {
-        self.inside(EXTENSIONS)?.first()?.items()
-    }
-
     /// The content of an octet string.
-    pub(in crate::certificate) fn bytes(&self) -> Option<Vec<u8>> {
+    pub(super) fn bytes(&self) -> Option<Vec<u8>> {
         self.read(|reader| reader.read_bytes())
     }
 
     /// An object identifier, with dots.
-    pub(in crate::certificate) fn oid(&self) -> Option<String> {
+    pub(super) fn oid(&self) -> Option<String> {
         self.read(|reader| reader.read_oid()).map(|oid| oid.to_string())
     }
 

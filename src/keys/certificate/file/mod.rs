@@ -1,6 +1,6 @@
 //! Reads a certificate and its key from files, as authorities, Windows and certbot deliver them.
 
-pub(super) mod asn1;
+mod asn1;
 mod decrypt;
 mod format;
 mod pfx;
@@ -18,7 +18,7 @@ use rustls::sign::CertifiedKey;
 use watchword_base::size_limit;
 use zeroize::Zeroizing;
 
-use super::fields::Fields;
+use super::fields::{is_issued_by, parse};
 use super::{provider, public_key};
 use crate::private_file::FILE_BYTES_MAX;
 
@@ -160,9 +160,8 @@ pub(super) fn in_order(
     let (mut chain, mut next) = (Vec::new(), Some(own));
     while let Some(place) = next {
         let certificate = rest.remove(place);
-        next = Fields::of(&certificate).and_then(|issued| {
-            let is_issuer = |fields: Fields| fields.subject == issued.issuer;
-            rest.iter().position(|one| Fields::of(one).is_some_and(is_issuer))
+        next = parse(&certificate).and_then(|issued| {
+            rest.iter().position(|one| parse(one).is_some_and(|one| is_issued_by(&issued, &one)))
         });
         chain.push(certificate);
     }

@@ -1,6 +1,8 @@
 //! The containers in which Windows exports certificates: PFX (PKCS#12, RFC 7292) with the key, and
 //! P7B (RFC 5652 section 5.1) without.
 //!
+//! `p12-keystore` 0.4 reads only DER: it refuses the files of Java's Bouncy Castle and of NSS.
+//!
 //! The MAC of a PFX file is not checked. The file's mode protects it, as it protects a PEM file, and
 //! a wrong passphrase shows when nothing decrypts.
 
