@@ -11,7 +11,6 @@ use std::io;
 use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
 use watchword_archive::{Archive, Error, Files, Order, Record, Verification};
 use watchword_core::format::LoginPreview;
 use watchword_core::history::EncodedRecord;
@@ -76,13 +75,6 @@ fn keys(bytes: &[u8], keys: &mut Vec<u64>) {
         },
     };
     keys.extend(user.map(|user| HistoryKey::id(user.0).0));
-}
-
-/// Asks for records.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct HistoryRequest {
-    /// The number of the first.
-    pub(crate) from: u64,
 }
 
 /// Records in order, each with the mark whether a segment begins with it.

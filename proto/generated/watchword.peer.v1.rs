@@ -171,7 +171,7 @@ pub struct JoinAnswer {
     /// The voters. The node offers them connections, in case they cannot connect to it.
     #[prost(message, repeated, tag = "50")]
     pub voters: ::prost::alloc::vec::Vec<Contact>,
-    /// False if the node that answers runs 06e0438, which ignores the name and the site in the request.
+    /// Always true. Without it, a joining node of 1.1.0 warns that its name and site were ignored.
     #[prost(bool, tag = "40")]
     pub knows_sites: bool,
 }
@@ -183,6 +183,7 @@ pub mod peer_client {
         missing_docs,
         clippy::wildcard_imports,
         clippy::let_unit_value,
+        clippy::double_must_use,
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
@@ -380,28 +381,6 @@ pub mod peer_client {
                 .insert(GrpcMethod::new("watchword.peer.v1.Peer", "TransferLeader"));
             self.inner.unary(req, path, codec).await
         }
-        /// Sends a snapshot as 06e0438 does: first its description, then its bytes in bounded pieces.
-        pub async fn snapshot(
-            &mut self,
-            request: impl tonic::IntoStreamingRequest<Message = super::Frame>,
-        ) -> std::result::Result<tonic::Response<super::Frame>, tonic::Status> {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/watchword.peer.v1.Peer/Snapshot",
-            );
-            let mut req = request.into_streaming_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("watchword.peer.v1.Peer", "Snapshot"));
-            self.inner.client_streaming(req, path, codec).await
-        }
         /// Forwards proposals to the leader, several at once.
         pub async fn propose(
             &mut self,
@@ -535,28 +514,6 @@ pub mod peer_client {
                 .insert(GrpcMethod::new("watchword.peer.v1.Peer", "GoesOn"));
             self.inner.unary(req, path, codec).await
         }
-        /// Asks for records of the history, which a member lacks that got a snapshot.
-        pub async fn history(
-            &mut self,
-            request: impl tonic::IntoRequest<super::Frame>,
-        ) -> std::result::Result<tonic::Response<super::Frame>, tonic::Status> {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/watchword.peer.v1.Peer/History",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("watchword.peer.v1.Peer", "History"));
-            self.inner.unary(req, path, codec).await
-        }
         /// Has a member sign the digest of the history, if its own archive has the same.
         pub async fn sign_history(
             &mut self,
@@ -686,6 +643,7 @@ pub mod peer_server {
         missing_docs,
         clippy::wildcard_imports,
         clippy::let_unit_value,
+        clippy::double_must_use,
     )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with PeerServer.
@@ -722,11 +680,6 @@ pub mod peer_server {
             &self,
             request: tonic::Request<super::Frame>,
         ) -> std::result::Result<tonic::Response<super::Frame>, tonic::Status>;
-        /// Sends a snapshot as 06e0438 does: first its description, then its bytes in bounded pieces.
-        async fn snapshot(
-            &self,
-            request: tonic::Request<tonic::Streaming<super::Frame>>,
-        ) -> std::result::Result<tonic::Response<super::Frame>, tonic::Status>;
         /// Forwards proposals to the leader, several at once.
         async fn propose(
             &self,
@@ -755,11 +708,6 @@ pub mod peer_server {
         /// Asks a node whether it decides anything, and since when it does so alone. Those are answered, too, whom
         /// it calls removed: perhaps each went on without the other.
         async fn goes_on(
-            &self,
-            request: tonic::Request<super::Frame>,
-        ) -> std::result::Result<tonic::Response<super::Frame>, tonic::Status>;
-        /// Asks for records of the history, which a member lacks that got a snapshot.
-        async fn history(
             &self,
             request: tonic::Request<super::Frame>,
         ) -> std::result::Result<tonic::Response<super::Frame>, tonic::Status>;
@@ -1109,49 +1057,6 @@ pub mod peer_server {
                     };
                     Box::pin(fut)
                 }
-                "/watchword.peer.v1.Peer/Snapshot" => {
-                    #[allow(non_camel_case_types)]
-                    struct SnapshotSvc<T: Peer>(pub Arc<T>);
-                    impl<T: Peer> tonic::server::ClientStreamingService<super::Frame>
-                    for SnapshotSvc<T> {
-                        type Response = super::Frame;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<tonic::Streaming<super::Frame>>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Peer>::snapshot(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = SnapshotSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.client_streaming(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
                 "/watchword.peer.v1.Peer/Propose" => {
                     #[allow(non_camel_case_types)]
                     struct ProposeSvc<T: Peer>(pub Arc<T>);
@@ -1395,49 +1300,6 @@ pub mod peer_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = GoesOnSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/watchword.peer.v1.Peer/History" => {
-                    #[allow(non_camel_case_types)]
-                    struct HistorySvc<T: Peer>(pub Arc<T>);
-                    impl<T: Peer> tonic::server::UnaryService<super::Frame>
-                    for HistorySvc<T> {
-                        type Response = super::Frame;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::Frame>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Peer>::history(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = HistorySvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -1719,6 +1581,7 @@ pub mod management_client {
         missing_docs,
         clippy::wildcard_imports,
         clippy::let_unit_value,
+        clippy::double_must_use,
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
@@ -1836,6 +1699,7 @@ pub mod management_server {
         missing_docs,
         clippy::wildcard_imports,
         clippy::let_unit_value,
+        clippy::double_must_use,
     )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with ManagementServer.
@@ -2016,6 +1880,7 @@ pub mod admission_client {
         missing_docs,
         clippy::wildcard_imports,
         clippy::let_unit_value,
+        clippy::double_must_use,
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
@@ -2155,6 +2020,7 @@ pub mod admission_server {
         missing_docs,
         clippy::wildcard_imports,
         clippy::let_unit_value,
+        clippy::double_must_use,
     )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with AdmissionServer.

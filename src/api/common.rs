@@ -45,13 +45,13 @@ pub struct Versioned<T> {
     pub record: T,
 }
 
-/// For numbers that a node of an earlier release leaves out, so that the document does not promise them.
+/// For numbers that the API document does not require.
 pub(crate) fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
     *number == T::default()
 }
 
-/// For fields that this release always sends, and that the document must not promise because a
-/// node of an earlier release leaves them out.
+/// For fields that are always sent, but that the released API document does not require. A new
+/// requirement would change the types of generated clients.
 pub(crate) fn is_new<T>(_: &T) -> bool {
     true
 }

@@ -1,7 +1,7 @@
 //! The headers by which a caller and a node agree on how fresh an answer is.
 //!
 //! Without them, each answer rests on a state that has everything that was committed before the
-//! request. Nodes of earlier releases ignore them, and always answer in that way.
+//! request.
 
 use std::time::Duration;
 

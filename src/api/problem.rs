@@ -75,7 +75,7 @@ problem_kinds! {
 pub struct Problem {
     /// What is wrong.
     pub kind: ProblemKind,
-    /// Its cause, if the kind has several. Nodes before 1.0.0 send none.
+    /// Its cause, if the kind has several.
     pub code: Option<ProblemCode>,
     /// The values that belong to the code, such as a limit, by their names.
     pub values: BTreeMap<String, String>,

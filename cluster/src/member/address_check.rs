@@ -10,7 +10,6 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
-use tonic::Code;
 use watchword_base::compiled_here;
 use watchword_base::connect::is_address;
 
@@ -118,7 +117,7 @@ impl Cluster {
         tried
     }
 
-    /// Has `member` try the address; returns its answer, or `None` if its release has no such call.
+    /// Has `member` try the address, and returns its answer.
     async fn probe_through(
         &self,
         member: NodeId,
@@ -139,7 +138,6 @@ impl Cluster {
         let reached = match self.call_repeatable((member, &at), limits, &call).await {
             Ok(answer) => client::open::<AddressProbe>(&answer)
                 .unwrap_or_else(|status| Err(status.message().to_owned())),
-            Err(CallError::Refused(status)) if status.code() == Code::Unimplemented => return None,
             Err(CallError::Refused(status)) => Err(status.message().to_owned()),
             Err(CallError::Silent(reason)) => Err(reason),
         };

@@ -209,9 +209,6 @@ pub(super) async fn ask_shares_history(
     match answer.and_then(|answer| client::open::<Option<bool>>(answer.get_ref())) {
         Ok(Some(is_shared)) => Ok(is_shared),
         Ok(None) => Err("the other node's archive is incomplete".to_owned()),
-        Err(status) if status.code() == tonic::Code::Unimplemented => {
-            Err("the node is running an older release".to_owned())
-        }
         Err(status) => Err(status.message().to_owned()),
     }
 }

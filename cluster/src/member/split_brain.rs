@@ -24,14 +24,12 @@ use futures::stream::FuturesUnordered;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
 use serde::{Deserialize, Serialize};
-use tonic::Code;
 use watchword_base::compiled_here;
 use watchword_core::State;
 use watchword_core::format::codec;
 use watchword_core::time::Timestamp;
 
 use crate::Cluster;
-use crate::member::health_poll::HealthReport;
 use crate::member::rollback_guard::PeerPromises;
 use crate::options::Options;
 use crate::peer::client::{self, Network, PeerHandle, epoch_of};
@@ -310,16 +308,8 @@ async fn ask(
         Err(_) => return None,
     };
     let mut peer = network.visit(node, address)?;
-    let answer = match peer.goes_on(client::frame(&first).ok()?).await {
-        Ok(answer) => client::open::<RecoveryStatus>(answer.get_ref()),
-        Err(status) if status.code() == Code::Unimplemented => {
-            let report = peer.survey(client::frame(&()).ok()?).await;
-            report.and_then(|report| client::open::<HealthReport>(report.get_ref())).map(|report| {
-                RecoveryStatus { epoch: network.epoch(), decides: report.stands, alone_since: None }
-            })
-        }
-        Err(status) => Err(status),
-    };
+    let answer = peer.goes_on(client::frame(&first).ok()?).await;
+    let answer = answer.and_then(|answer| client::open::<RecoveryStatus>(answer.get_ref()));
     let answer = answer.or_else(|status| match epoch_of(status.metadata()) {
         // The answer is that the asking node was removed.
         Some(epoch) if status.message() == REMOVED => {

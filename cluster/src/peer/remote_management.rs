@@ -8,7 +8,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use openraft::type_config::TypeConfigExt;
 use tonic::service::Routes;
-use tonic::{Code, Request, Response, Status};
+use tonic::{Request, Response, Status};
 use watchword_base::compiled_here;
 use watchword_proto::Frame;
 use watchword_proto::management_server::{Management, ManagementServer};
@@ -36,21 +36,17 @@ pub enum ManagementError {
         /// The reason.
         reason: String,
     },
-    /// Its release does not know such requests.
-    #[error("node {0} is running an older release; manage it from its own host")]
-    Old(NodeId),
 }
 
 impl Cluster {
-    /// Adds a service to `routes` that gives each request of a full node to `answer`. If that returns
-    /// `None`, the caller takes this node for one that does not know such requests.
+    /// Adds a service to `routes` that gives each request of a full node to `answer`.
     pub fn with_management<F>(
         &self,
         routes: Routes,
         answer: impl Fn(NodeId, Bytes) -> F + Send + Sync + 'static,
     ) -> Routes
     where
-        F: Future<Output = Option<Vec<u8>>> + Send + 'static,
+        F: Future<Output = Vec<u8>> + Send + 'static,
     {
         let answer: Answer = Box::new(move |caller, request| Box::pin(answer(caller, request)));
         routes
@@ -87,9 +83,6 @@ impl Cluster {
         let request = Frame { data: request.into(), ..Frame::default() };
         match TypeConfig::timeout(timeout, peer.ask(request)).await {
             Ok(Ok(answer)) => Ok(answer.into_inner().data.to_vec()),
-            Ok(Err(status)) if status.code() == Code::Unimplemented => {
-                Err(ManagementError::Old(node))
-            }
             Ok(Err(status)) => Err(silent(status.message().to_owned())),
             Err(_) => Err(silent("timed out".to_owned())),
         }
@@ -123,9 +116,6 @@ impl Cluster {
         let limits = CallLimits { attempt, unreached: Duration::ZERO };
         match self.call_repeatable((node, &address), limits, &ask).await {
             Ok(answer) => Ok(answer.data.to_vec()),
-            Err(CallError::Refused(status)) if status.code() == Code::Unimplemented => {
-                Err(ManagementError::Old(node))
-            }
             Err(CallError::Refused(status)) => {
                 Err(ManagementError::Silent { node, reason: status.message().to_owned() })
             }
@@ -142,7 +132,7 @@ impl Cluster {
     }
 }
 
-type Answer = Box<dyn Fn(NodeId, Bytes) -> BoxFuture<'static, Option<Vec<u8>>> + Send + Sync>;
+type Answer = Box<dyn Fn(NodeId, Bytes) -> BoxFuture<'static, Vec<u8>> + Send + Sync>;
 
 struct ManagementService {
     cluster: Cluster,
@@ -160,7 +150,6 @@ impl Management for ManagementService {
             _ => return Err(Status::permission_denied("only cluster members are allowed")),
         };
         let answer = (self.answer)(caller, request.into_inner().data).await;
-        let answer = answer.ok_or_else(|| Status::unimplemented("unknown request"))?;
         Ok(Response::new(Frame { data: answer.into(), ..Frame::default() }))
     }
 }

@@ -296,14 +296,6 @@ impl Peer for PeerService {
         frame(&answer.map_err(wire::TransferRejection::from)).map(Response::new)
     }
 
-    async fn snapshot(
-        &self,
-        request: Request<Streaming<Frame>>,
-    ) -> Result<Response<Frame>, Status> {
-        let (leader, pieces) = self.transfer(request)?;
-        snapshot_receiver::receive_whole(self.0.clone(), leader, pieces).await.map(Response::new)
-    }
-
     async fn offer_snapshot(
         &self,
         request: Request<Streaming<Frame>>,
@@ -366,11 +358,6 @@ impl Peer for PeerService {
             self.0.check_split_brain(false).await;
         }
         frame(&self.0.goes_on()).map(Response::new)
-    }
-
-    async fn history(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
-        self.member(&request)?;
-        archive::serve_piece(&self.0, request.get_ref()).await.map(Response::new)
     }
 
     async fn stream_history(

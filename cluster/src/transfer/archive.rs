@@ -9,17 +9,16 @@ use std::time::Duration;
 
 use futures::channel::mpsc;
 use futures::{Stream, StreamExt};
-use openraft::Instant as _;
 use openraft::type_config::TypeConfigExt;
 use serde::{Deserialize, Serialize};
-use tonic::{Code, Status};
+use tonic::Status;
 use watchword_proto::Frame;
 
 use super::pipe::{self, Pipe, STALL_TIMEOUT};
 use super::progress::{Attempt, DataKind};
 use super::{Frames, chunk};
 use crate::Cluster;
-use crate::history::{HistoryChunk, HistoryRequest};
+use crate::history::HistoryChunk;
 use crate::peer::client::{PeerHandle, frame, open};
 use crate::raft_types::{NodeId, TypeConfig};
 
@@ -120,7 +119,7 @@ impl Cluster {
                 *self.inner.fetch.lock().await = Some(Fetch { node, source, wanted, attempt });
                 return Sent::Records(batch);
             }
-            let records = match source.next(wanted.start).await {
+            let records = match source.next().await {
                 Ok(Sent::Records(records)) if !records.is_empty() => records,
                 Ok(sent) if batch.is_empty() => return sent,
                 Ok(_) => break,
@@ -150,12 +149,11 @@ fn end_of_gap(from: u64, gaps: &[Range<u64>]) -> Option<u64> {
     gaps.first().filter(|gap| gap.start == from).map(|gap| gap.end)
 }
 
-/// A member from which records come.
-enum Source {
-    /// It sends at the pace of the link, and needs an answer to each message for that.
-    Paced(Frames, mpsc::UnboundedSender<Frame>),
-    /// It runs 06e0438, and sends half a megabyte for each request.
-    Released(Box<PeerHandle>),
+/// A member from which records come. It sends at the pace of the link, and needs an answer to each
+/// message for that.
+struct Source {
+    frames: Frames,
+    answers: mpsc::UnboundedSender<Frame>,
 }
 
 impl Source {
@@ -163,33 +161,14 @@ impl Source {
         let (answers, outgoing) = mpsc::unbounded();
         answers.unbounded_send(frame(&wanted).ok()?).ok()?;
         let opened = TypeConfig::timeout(STALL_TIMEOUT, peer.stream_history(outgoing)).await;
-        match opened.ok()? {
-            Ok(frames) => Some(Self::Paced(frames.into_inner().boxed(), answers)),
-            Err(status) if status.code() == Code::Unimplemented => {
-                Some(Self::Released(Box::new(peer)))
-            }
-            Err(_) => None,
-        }
+        Some(Self { frames: opened.ok()?.ok()?.into_inner().boxed(), answers })
     }
 
-    /// The next message, which is about the records from `from` on.
-    async fn next(&mut self, from: u64) -> Result<Sent, Status> {
-        match self {
-            Self::Paced(frames, answers) => {
-                let Some(frame) = pipe::next(frames).await? else { return Ok(Sent::NOTHING) };
-                // If the call has ended, the next message says why.
-                drop(answers.unbounded_send(Frame::default()));
-                open(&frame)
-            }
-            Self::Released(peer) => {
-                let (asked, request) = (TypeConfig::now(), frame(&HistoryRequest { from })?);
-                let answer = TypeConfig::timeout(STALL_TIMEOUT, peer.history(request)).await;
-                let answer = answer.map_err(|_| Status::deadline_exceeded("no response"))??;
-                // The link is left to others for as long as this piece has filled it.
-                TypeConfig::sleep(asked.elapsed()).await;
-                open(answer.get_ref()).map(Sent::Records)
-            }
-        }
+    async fn next(&mut self) -> Result<Sent, Status> {
+        let Some(frame) = pipe::next(&mut self.frames).await? else { return Ok(Sent::NOTHING) };
+        // If the call has ended, the next message says why.
+        drop(self.answers.unbounded_send(Frame::default()));
+        open(&frame)
     }
 }
 
@@ -241,11 +220,4 @@ async fn send(
         }
     }
     pipe.drain().await.map(drop)
-}
-
-/// Answers a peer of 06e0438, which asks for one piece after the other, on the connection that
-/// also carries its logins. So the piece is small.
-pub(crate) async fn serve_piece(cluster: &Cluster, request: &Frame) -> Result<Frame, Status> {
-    let HistoryRequest { from } = open(request)?;
-    frame(&cluster.history_from(from, BATCH_BYTES / 8).await?)
 }

@@ -12,10 +12,10 @@ use serde::{Deserialize, Serialize};
 use tonic::Status;
 use watchword_proto::Frame;
 
+use super::Frames;
 use super::chunk::{self, ChunkId};
 use super::progress::{Attempt, DataKind};
 use super::spool::Spool;
-use super::{Frames, pipe};
 use crate::Cluster;
 use crate::blocking::off_thread;
 use crate::log::snapshot::SnapshotData;
@@ -164,36 +164,6 @@ impl Reception {
         }
         frame(&answer)
     }
-}
-
-/// Takes a snapshot from a leader of 06e0438 or before: its description, then all of its bytes.
-/// Such a leader cannot resume.
-pub(crate) async fn receive_whole(
-    cluster: Cluster,
-    leader: NodeId,
-    mut pieces: Frames,
-) -> Result<Frame, Status> {
-    let first = pipe::next(&mut pieces).await?.ok_or_else(out_of_order)?;
-    let (vote, meta, total) = open::<(Vote, SnapshotMeta, u64)>(&first)?;
-    if total > BYTES_MAX {
-        return Err(Status::invalid_argument("the snapshot is too large"));
-    }
-    let attempt = begin(&cluster, leader, total, total);
-    // Memory grows with the bytes that arrive, not with the length that was announced.
-    let mut bytes = Vec::new();
-    while let Some(piece) = pipe::next(&mut pieces).await? {
-        bytes.extend_from_slice(&piece.data);
-        if bytes.len() as u64 > total {
-            return Err(longer_than_announced());
-        }
-        attempt.advance(piece.data.len() as u64);
-    }
-    if bytes.len() as u64 != total {
-        return Err(Status::invalid_argument("the snapshot is smaller than its declared size"));
-    }
-    let answer = install(&cluster, vote, meta, bytes).await?;
-    attempt.finish();
-    frame(&answer)
 }
 
 /// Shows that a snapshot is arriving.

@@ -6,7 +6,7 @@
 use bytes::Bytes;
 use futures::StreamExt;
 use futures::channel::mpsc;
-use tonic::{Code, Response, Status};
+use tonic::Status;
 use watchword_proto::Frame;
 
 use super::chunk::{self, ChunkId};
@@ -20,8 +20,6 @@ use crate::raft_types::{NodeId, Snapshot, Vote};
 
 /// Names of chunks in one message.
 const IDS_AT_ONCE: usize = 256;
-/// Calls that may be under way at once to measure the link to a peer of an earlier release.
-const PROBES_MAX: usize = 128;
 
 /// One attempt to send a snapshot.
 pub(crate) struct SnapshotSender {
@@ -40,13 +38,8 @@ impl SnapshotSender {
     pub(crate) async fn send(self, mut peer: PeerHandle) -> Result<SnapshotResponse, Status> {
         let (outgoing, steps) = mpsc::unbounded();
         // The call comes first, so that a peer that is down costs no read of the snapshot.
-        let mut pipe = match peer.offer_snapshot(steps).await {
-            Ok(answers) => Pipe::new(outgoing, answers.into_inner().boxed()),
-            Err(status) if status.code() == Code::Unimplemented => {
-                return self.send_whole(peer).await;
-            }
-            Err(status) => return Err(status),
-        };
+        let answers = peer.offer_snapshot(steps).await?;
+        let mut pipe = Pipe::new(outgoing, answers.into_inner().boxed());
         let bytes = self.read().await?;
         let total = bytes.len() as u64;
         let chunks = off_thread(move || chunk::split(&bytes)).await?;
@@ -57,52 +50,21 @@ impl SnapshotSender {
         let left = lacking.iter().map(|chunk| chunk.len() as u64).sum();
         let attempt = self.transfers.begin(DataKind::Snapshot, self.ends, left, Some(total));
         let installed = async {
-            let step = frame(&Step::Chunk)?;
-            let wrap = |chunk| Frame { chunk, ..step.clone() };
-            self.pour(&mut pipe, &lacking, wrap, &attempt).await?;
+            self.pour(&mut pipe, &lacking, &attempt).await?;
             open(&pipe.close(frame(&Step::Install)?).await?)
         };
         let installed = installed.await;
         conclude(attempt, installed)
     }
 
-    /// The same for a peer of 06e0438 or before. It keeps nothing of an attempt that fails, and
-    /// answers only at the end. So a health poll follows each piece on the same connection, and its
-    /// answer stands for that of the piece.
-    async fn send_whole(self, mut peer: PeerHandle) -> Result<SnapshotResponse, Status> {
-        let bytes = self.read().await?;
-        let total = bytes.len() as u64;
-        let pieces: Vec<Bytes> =
-            bytes.chunks(chunk::BYTES_AVERAGE).map(|piece| bytes.slice_ref(piece)).collect();
-        let (outgoing, frames) = mpsc::unbounded::<Frame>();
-        let (passed, probes) = mpsc::unbounded::<PeerHandle>();
-        let prober = peer.clone();
-        let frames = frames.map(move |frame: Frame| {
-            drop(passed.unbounded_send(prober.clone()));
-            frame
-        });
-        let mut pipe = Pipe::new(outgoing, probes.map(probe).buffered(PROBES_MAX).boxed());
-        let attempt = self.transfers.begin(DataKind::Snapshot, self.ends, total, Some(total));
-        let poured = async {
-            pipe.ask(frame(&(self.vote, &self.snapshot.meta, total))?).await?;
-            self.pour(&mut pipe, &pieces, |data| Frame { data, ..Frame::default() }, &attempt)
-                .await?;
-            // This ends the stream.
-            drop(pipe);
-            Ok::<_, Status>(())
-        };
-        let sent = futures::future::try_join(peer.snapshot(frames), poured).await;
-        conclude(attempt, sent.and_then(|(answer, ())| open(answer.get_ref())))
-    }
-
-    /// Sends `pieces`, each in the message that `wrap` makes, until all have arrived.
+    /// Sends `pieces` until all have arrived.
     async fn pour(
         &self,
         pipe: &mut Pipe,
         pieces: &[Bytes],
-        wrap: impl Fn(Bytes) -> Frame + Send,
         attempt: &Attempt,
     ) -> Result<(), Status> {
+        let step = frame(&Step::Chunk)?;
         let mut unanswered = pieces.iter();
         let mut arrived = |answers: Vec<Frame>| {
             for piece in unanswered.by_ref().take(answers.len()) {
@@ -115,7 +77,7 @@ impl SnapshotSender {
             if self.snapshot.snapshot.is_superseded() {
                 return Err(Status::aborted("a newer snapshot exists"));
             }
-            let frame = wrap(piece.clone());
+            let frame = Frame { chunk: piece.clone(), ..step.clone() };
             arrived(pipe.send(frame).await?);
         }
         arrived(pipe.drain().await?);
@@ -145,10 +107,6 @@ async fn lacking(pipe: &mut Pipe, chunks: Vec<(ChunkId, Bytes)>) -> Result<Vec<B
         .zip(lacks)
         .filter_map(|((_, chunk), lacks)| lacks.then_some(chunk))
         .collect())
-}
-
-async fn probe(mut peer: PeerHandle) -> Result<Frame, Status> {
-    peer.survey(frame(&())?).await.map(Response::into_inner)
 }
 
 /// Ends `attempt` as its `result` says.

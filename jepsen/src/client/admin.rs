@@ -24,16 +24,12 @@ use crate::wait;
 pub(super) const TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Beginnings of messages that say that the node has proposed nothing.
-const UNDONE: [&str; 8] = [
+const UNDONE: [&str; 5] = [
     "watchword: cannot reach the node",
     "watchword: cannot reach a node",
     "watchword: too many proposals are in flight",
     "watchword: no pending sign-ins",
     "watchword: permission ",
-    // Those of earlier releases.
-    "watchword: no login waits",
-    "watchword: there is no ",
-    "watchword: this needs the permission ",
 ];
 
 /// The result of a command.
@@ -211,10 +207,9 @@ mod tests {
         assert_eq!(change(Some(0), ""), Kind::Ok);
         assert_eq!(change(Some(2), "error: unexpected argument"), Kind::Fail);
         assert_eq!(change(Some(1), "watchword: cannot reach the node at /x (is it"), Kind::Fail);
-        assert_eq!(change(Some(1), "watchword: there is no user \"jo\""), Kind::Fail);
         assert_eq!(change(Some(1), "watchword: user \"jo\" not found\n"), Kind::Fail);
-        assert_eq!(change(Some(1), "watchword: no login waits"), Kind::Fail);
-        let refused = "watchword: this needs the permission users.edit";
+        assert_eq!(change(Some(1), "watchword: no pending sign-ins"), Kind::Fail);
+        let refused = "watchword: permission users.edit is required";
         assert_eq!(change(Some(1), refused), Kind::Fail);
         assert_eq!(
             change(Some(1), "watchword: the outcome of the proposal is unknown"),

@@ -63,11 +63,7 @@ const DAMAGE_ERRORS: [&str; 3] = ["damaged", "corruption", "corrupted"];
 /// The faults that cause these messages.
 const DAMAGES: [&str; 2] = ["damage-flip", "damage-truncate"];
 /// Parts of the messages of nodes with clocks that show another day.
-const WRONG_DAY_ERRORS: [&str; 2] = [
-    "sign-ins are suspended on this node: the system time is",
-    // That of earlier releases.
-    "this node decides nothing: the clocks show a time",
-];
+const WRONG_DAY_ERRORS: [&str; 1] = ["sign-ins are suspended on this node: the system time is"];
 /// The faults that cause these messages.
 const WRONG_DAYS: [&str; 2] = ["day-one", "day-all"];
 /// How long a login may wait while a majority is connected: this, and so many of the longest round

@@ -273,9 +273,7 @@ impl Admin {
             ManagementError::Unknown(node) => {
                 AdminError::NotFound { what: "node", name: node.to_string() }
             }
-            ManagementError::Silent { .. } | ManagementError::Old(_) => {
-                AdminError::Conflict(error.to_string())
-            }
+            ManagementError::Silent { .. } => AdminError::Conflict(error.to_string()),
         })?;
         match serde_json::from_slice(&answer).map_err(|_| AdminError::UnexpectedResult)? {
             NodeReply::Done(value) => {

@@ -33,7 +33,7 @@ impl Handler<api::ExportConfiguration> for Admin {
         let records = Records { keys: &self.keys, dictionary: &*names(&state)?, state };
         let (mut configuration, mut omitted) = (Configuration::new(), Vec::new());
         for section in Section::ALL {
-            // Applying that section needs a permission that the exports of release 1.0 did not need.
+            // Applying that section needs a permission of its own, even if it is empty.
             if section == Section::Offline && records.names(section).is_empty() {
                 continue;
             }

@@ -108,7 +108,6 @@ pub struct MemberView {
     pub node: NodeId,
     /// Its name.
     #[serde(default)]
-    // A node of an earlier release leaves these out, so the document must not promise them.
     pub name: Option<String>,
     /// The place whose nodes are lost together.
     #[serde(default)]
@@ -296,7 +295,6 @@ pub struct TokenSpec {
     #[schemars(range(min = 1, max = NODES_MAX))]
     pub uses: u32,
     /// Whether it admits only witnesses. Nobody can get the data key with such a token.
-    // A node of an earlier release refuses the field.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub witness: bool,
 }
@@ -312,7 +310,6 @@ pub struct TokenView {
     pub uses_left: u32,
     /// Whether it admits only witnesses.
     #[serde(default)]
-    // A node of an earlier release leaves it out, so the document must not promise it.
     #[schemars(skip_serializing_if = "std::ops::Not::not")]
     pub witness: bool,
 }
@@ -406,8 +403,5 @@ mod tests {
         assert_eq!(warnings(true, true), "");
         assert!(warnings(false, true).starts_with("do not stop this node"));
         assert!(warnings(true, false).contains("users may be unable to sign in"));
-        let released: DrainView =
-            serde_json::from_str(r#"{"leader":1,"can_stop":true}"#).expect("read");
-        assert!(released.warnings().is_empty());
     }
 }

@@ -45,7 +45,7 @@ operations! {
 pub struct StatusView {
     /// This release.
     pub version: String,
-    /// The ID of this node's cluster. Nodes before 1.1.0 send none.
+    /// The ID of this node's cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<String>,
     /// This node's id.
@@ -83,7 +83,7 @@ pub struct StatusView {
     pub ready: bool,
     /// Why it cannot.
     pub not_ready: Option<String>,
-    /// The code of the alert that this raises. Nodes before 1.0.0 send none.
+    /// The code of the alert that this raises.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub not_ready_code: Option<AlertCode>,
     /// How old its state is, in seconds, if it is cut off from the majority.
@@ -144,7 +144,6 @@ pub struct StatusView {
     pub alerts: Vec<AlertView>,
     /// The data that this node gets or sends so that a node catches up.
     #[serde(default)]
-    // A node of an earlier release leaves it out, so the document must not promise it.
     #[schemars(skip_serializing_if = "Vec::is_empty")]
     pub transfers: Vec<DataTransferView>,
     /// Where this node answers gateways by RADIUS over UDP.

@@ -78,7 +78,6 @@ pub struct AttemptQuery {
     /// factor in the portal.
     pub events: bool,
     /// Only attempts that a site has decided alone.
-    // A node of an earlier release refuses these two fields.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub alone: bool,
     /// Only attempts that a site has accepted alone, and that the cluster would have refused.
@@ -120,7 +119,7 @@ pub struct AttemptView {
     pub continued: bool,
     /// The basis of the decision.
     pub reason: String,
-    /// The same as a stable code, such as `wrong_passcode`. Nodes before 1.0.0 send none.
+    /// The same as a stable code, such as `wrong_passcode`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason_code: Option<ReasonCode>,
     /// The id of the method with which the user was accepted.
@@ -193,11 +192,6 @@ impl AttemptView {
         } else {
             SignInResult::Denied
         }
-    }
-
-    /// What to do about it. A node before 1.0.0 sends only `advice`.
-    pub fn recommendation(&self) -> &str {
-        if self.next_step.is_empty() { &self.advice } else { &self.next_step }
     }
 
     /// The label of its reason. Without a known code, that is the node's own text.

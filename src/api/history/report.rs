@@ -46,7 +46,7 @@ operations! {
 pub struct AlertView {
     /// What it is about.
     pub kind: AlertKind,
-    /// Its cause, such as `node_down`. Nodes before 1.0.0 send none.
+    /// Its cause, such as `node_down`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub code: Option<AlertCode>,
     /// Which one: a node's id, the name of a site, a directory, a provider or a user, or a gateway's address.

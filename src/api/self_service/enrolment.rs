@@ -110,7 +110,7 @@ pub struct EnrolmentView {
     /// Why the user could not be asked, such as `the phone was busy`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// The same as a stable code, such as `call_busy`. Nodes before 1.0.0 send none.
+    /// The same as a stable code, such as `call_busy`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason_code: Option<ReasonCode>,
     /// The code that connects the app. Shown once.

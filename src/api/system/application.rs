@@ -183,7 +183,6 @@ pub struct ClientView {
     pub old_secret_until: Option<String>,
     /// Whether other RADIUS clients may send from its addresses, with other secrets.
     #[serde(default)]
-    // A node of an earlier release leaves these out, so the document must not promise them.
     #[schemars(skip_serializing_if = "std::ops::Not::not")]
     pub shared_address: bool,
     /// Its RADIUS requests carry one of these as NAS-Identifier. Empty: any, or none.
@@ -361,11 +360,8 @@ pub struct ClientSetup {
 }
 
 impl ClientView {
-    /// Its warnings, each with the command that fixes it. A node before 1.0.0 sends only `advice`.
+    /// Its warnings, each with the command that fixes it.
     pub fn warnings(&self) -> Vec<String> {
-        if self.findings.is_empty() {
-            return Vec::from_iter(self.advice.clone());
-        }
         Advice::sentences(&self.findings)
     }
 }

@@ -181,7 +181,7 @@ pub struct AcmeView {
     pub contact: String,
     /// `tls-alpn-01`, `http-01` or `dns-01`.
     pub challenge: ChallengeKind,
-    /// `ecdsa-p256` or `rsa-2048`. Absent at nodes of earlier releases, which use the first.
+    /// `ecdsa-p256` or `rsa-2048`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key_type: Option<CertificateKeyType>,
     /// The key id of the external account. May be empty.

@@ -636,7 +636,6 @@ pub struct PersonalData {
     pub changes: Vec<AuditView>,
     /// Blocks, bypasses and new apps, oldest first. Unlike `changes`, they outlive a restore.
     #[serde(default)]
-    // A node of an earlier release leaves it out, so the document must not promise it.
     #[schemars(skip_serializing_if = "Vec::is_empty")]
     pub history: Vec<EventView>,
     /// Former users who were called the same. Ask for each by the id.

@@ -14,8 +14,8 @@ use rustls::{CertificateError, ClientConfig, RootCertStore};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
+use tonic::Status;
 use tonic::transport::{Channel, Endpoint, Uri};
-use tonic::{Code, Status};
 use watchword_cluster::{ConnectionMark, is_witness_certificate, verify_ignoring_dates};
 use watchword_proto::admission_client::AdmissionClient;
 use watchword_proto::{JoinAnswer, JoinRequest};
@@ -108,15 +108,7 @@ impl AdmissionChannel {
     /// # Errors
     /// When the cluster refuses.
     pub async fn ask_as_witness(mut self, request: JoinRequest) -> Result<JoinAnswer, Status> {
-        match self.client.join_as_witness(request).await {
-            Err(status) if status.code() == Code::Unimplemented => {
-                Err(Status::failed_precondition(
-                    "that node's release does not support witnesses; upgrade all nodes, then \
-                     run: watchword upgrade --finish",
-                ))
-            }
-            answer => Ok(answer?.into_inner()),
-        }
+        Ok(self.client.join_as_witness(request).await?.into_inner())
     }
 }
 

@@ -263,11 +263,5 @@ async fn ask(
         false => door.ask(request).await,
     };
     let answer = answer.map_err(|status| JoinError::Refused(status.message().to_owned()))?;
-    if !answer.knows_sites && (name.is_some() || site.is_some()) {
-        tracing::warn!(
-            "the cluster runs an earlier release, which has recorded neither the name nor the site; \
-             set them with `watchword members edit` after `watchword upgrade --finish`"
-        );
-    }
     if token.is_of(&answer.authority) { Ok(answer) } else { Err(JoinError::Answer) }
 }

@@ -19,11 +19,11 @@ pub(crate) fn beside(
     cluster.with_management(routes, move |caller, request| {
         let (admin, logins, radius) = (admin.clone(), logins.clone(), radius.clone());
         async move {
-            Some(match PeerRequest::read(&request) {
+            match PeerRequest::read(&request) {
                 PeerRequest::Note(question) => logins.answer_note(question).await,
                 PeerRequest::EapRound(round) => radius.answer_forwarded(round).await,
                 PeerRequest::Management(task) => admin.serve_peer(caller, task).await,
-            })
+            }
         }
     })
 }

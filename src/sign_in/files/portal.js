@@ -79,7 +79,7 @@ async function withPasskey(form, act) {
   setTimeout(() => form.removeAttribute('aria-busy'), BUSY_MS);
 }
 
-// Only the browser knows for sure under which address it shows the page. Nodes of earlier releases name no origins.
+// Only the browser knows for sure under which address it shows the page.
 for (const notice of document.querySelectorAll('[data-elsewhere]')) {
   const form = notice.closest('form');
   if (form.dataset.origins && ![...form.dataset.origins.split(' '), form.dataset.previousOrigin].includes(location.origin)) {

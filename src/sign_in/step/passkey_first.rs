@@ -63,8 +63,7 @@ pub(crate) async fn question(visitor: Visitor) -> PageResult {
     };
     match visitor.call(ShowPasskeyOffer { query }).await {
         Ok(offer) => Ok((HEADERS, Json(offer)).into_response()),
-        // Nodes of earlier releases do not know this operation.
-        Err(PageError::NotFound(_) | PageError::Refused { .. } | PageError::SignedOut) => {
+        Err(PageError::Refused { .. } | PageError::SignedOut) => {
             Ok((StatusCode::NO_CONTENT, HEADERS).into_response())
         }
         Err(error) => Err(error),

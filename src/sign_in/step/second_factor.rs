@@ -146,7 +146,6 @@ impl Visitor {
     ) -> PageResult {
         let progress = login.progress.get_or_insert_default();
         if progress.way.is_none() {
-            // Nodes of earlier releases name none.
             progress.way = answer.chosen_way().map(str::to_owned);
         }
         let has_answered = answer.chosen_way().is_none()

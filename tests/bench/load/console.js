@@ -15,8 +15,8 @@ const MENU = Symbol('menu');
 const OF_BOTH = ['', 'people', 'people?status=locked', 'people?status=inactive', `people?q=${person}`, `people/named/${person}`, 'sign-ins',
   'people?status=ready', 'people?status=unreachable', 'people?sort=name', 'people?sort=groups&status=locked', `people?sort=added&order=desc&q=${person}`,
   `people?q=CORP%5C${person}`, 'people?q=Miller%2C%20Bob',
-  'sign-ins?result=refused', 'sign-ins?result=refused&reason=fraud', 'sign-ins?reason=fraud&hours=all', `sign-ins?user=${person}`, 'sign-ins?user=misspelt',
-  'reports/enrolment', 'reports/usage?days=90'];
+  'sign-ins?result=refused', 'sign-ins?result=refused&code=user_blocked', 'sign-ins?code=user_blocked&hours=all', `sign-ins?user=${person}`, 'sign-ins?user=misspelt',
+  'reports/enrolment', 'reports/usage?period=90d'];
 const OF_OWNER = ['applications', 'applications/named/bench', 'providers', 'settings', 'nodes', 'administrators', 'audit', 'audit?action=user.block',
   'audit?by=desk', 'audit?user=misspelt'];
 

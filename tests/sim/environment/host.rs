@@ -425,11 +425,11 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
     let routes = cluster.with_management(Routes::default(), move |caller, request| {
         let (admin, radius, deputy) = (admin.clone(), radius.clone(), deputy.clone());
         async move {
-            Some(match PeerRequest::read(&request) {
+            match PeerRequest::read(&request) {
                 PeerRequest::Note(question) => deputy.answer_note(question).await,
                 PeerRequest::EapRound(round) => radius.answer_forwarded(round).await,
                 PeerRequest::Management(task) => admin.serve_peer(caller, task).await,
-            })
+            }
         }
     });
     spawn_local(logins.clone().serve_as_deputy(host.journal.clone(), CancellationToken::new()));

@@ -195,7 +195,6 @@ fn add_health(examples: &mut Examples) {
 
 fn add_history(examples: &mut Examples) {
     let records = || vec![(true, vec![0xaa_u8, 0xbb])];
-    examples.add("records that are wanted", [HistoryRequest { from: 8 }]);
     examples.add("range of records that are wanted", std::iter::once(8_u64..300));
     examples.add("records", [records()]);
     examples.add("records, or a gap", [Sent::Records(records()), Sent::Gap(8)]);

@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use watchword_core::history::Digest;
 use watchword_proto::Frame;
 
-use crate::history::{HistoryChunk, HistoryRequest};
+use crate::history::HistoryChunk;
 use crate::log::encoded_command::EncodedCommand;
 use crate::member::address_check::AddressProbe;
 use crate::member::health_poll::HealthReport;
@@ -31,7 +31,7 @@ use crate::transfer::snapshot_receiver::Step;
 type Reencoder = fn(&Frame) -> Option<Vec<u8>>;
 
 /// The kinds of messages between peers.
-const KINDS: [(&str, Reencoder); 29] = [
+const KINDS: [(&str, Reencoder); 28] = [
     ("entries", encoded_again::<AppendRequest>),
     ("answer to entries", encoded_again::<AppendResponse>),
     ("answer to a stream of entries", encoded_again::<StreamResponse>),
@@ -54,7 +54,6 @@ const KINDS: [(&str, Reencoder); 29] = [
     ("what is at an address", encoded_again::<AddressProbe>),
     ("whether to look first", encoded_again::<bool>),
     ("whether it goes on", encoded_again::<RecoveryStatus>),
-    ("records that are wanted", encoded_again::<HistoryRequest>),
     ("range of records that are wanted", encoded_again::<std::ops::Range<u64>>),
     ("records", encoded_again::<HistoryChunk>),
     ("records, or a gap", encoded_again::<Sent>),
@@ -100,7 +99,6 @@ mod tests {
     #[test]
     fn a_number_of_entries_that_cannot_be_there_is_refused_before_memory_is_taken() {
         let claimed = codec::encode(&u64::MAX).expect("encodes");
-        // Whoever wants records sends nothing but the number of the first.
-        assert_eq!(read_as_every_message(&claimed), [("records that are wanted", claimed)]);
+        assert_eq!(read_as_every_message(&claimed), []);
     }
 }

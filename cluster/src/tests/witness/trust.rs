@@ -127,7 +127,8 @@ async fn no_key_and_no_proposal_is_sent_to_a_witness_even_by_a_node_that_does_no
         peer.read_index(nothing()).await.expect_err("refused").code(),
         Code::PermissionDenied
     );
-    assert_eq!(peer.history(nothing()).await.expect_err("refused").code(), Code::PermissionDenied);
+    let history = peer.stream_history(futures::stream::iter([nothing()])).await;
+    assert_eq!(history.expect_err("refused").code(), Code::PermissionDenied);
 }
 
 /// A survey by `caller`, which claims to be in this `epoch`.

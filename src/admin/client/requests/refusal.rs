@@ -18,7 +18,7 @@ pub(super) fn advice(state: &State, client: &Client, login: &AttemptView) -> Opt
     let Some((_, user)) = state.named(name) else {
         let synchronised = listed(state.sources().map(|(_, source)| &source.name), "and");
         // The usual advice for LDAP is about lookup accounts.
-        let more = if client.ldap().is_some() { login.recommendation() } else { "" };
+        let more = if client.ldap().is_some() { login.next_step.as_str() } else { "" };
         let advice = format!(
             "Only users who were synced from {synchronised} or added manually can sign in. If \
              the username is correct, check that {name} is in a group covered by a sync rule. \

@@ -20,9 +20,7 @@ pub(crate) struct Applications(Vec<OwnApplication>);
 
 impl Applications {
     pub(crate) async fn of(visitor: &Visitor) -> Result<Self, PageError> {
-        // A node of an earlier release does not have the operation.
-        let all = PageError::optional(visitor.call(ListOwnApplications {}).await)?;
-        Ok(Self(all.unwrap_or_default()))
+        Ok(Self(visitor.call(ListOwnApplications {}).await?))
     }
 
     /// The names of those for which the person should add a method. The nodes do not know who

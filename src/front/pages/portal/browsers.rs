@@ -22,10 +22,9 @@ struct BrowsersPage {
     browsers: Vec<BrowserRow>,
 }
 
-/// Whether any browser is remembered. Nodes of earlier releases do not know the question.
+/// Whether any browser is remembered.
 pub(crate) async fn has_any(visitor: &Visitor) -> Result<bool, PageError> {
-    let browsers = PageError::optional(visitor.call(ListOwnBrowsers {}).await)?;
-    Ok(browsers.is_some_and(|browsers| !browsers.is_empty()))
+    Ok(!visitor.call(ListOwnBrowsers {}).await?.is_empty())
 }
 
 pub(crate) async fn list(PortalUser { visitor, page, .. }: PortalUser) -> PageResult {

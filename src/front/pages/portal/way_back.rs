@@ -74,7 +74,5 @@ async fn checked(visitor: &Visitor, url: String) -> Result<Option<String>, PageE
         return Ok(Some(url));
     }
     let check = CheckReturnAddress { query: ReturnAddress { url: url.clone() } };
-    // A node of an earlier release does not have the operation.
-    let answer = PageError::optional(visitor.call(check).await)?;
-    Ok(answer.is_some_and(|answer| answer.allowed).then_some(url))
+    Ok(visitor.call(check).await?.allowed.then_some(url))
 }

@@ -37,7 +37,7 @@ function fill(part, login, changed) {
     help_desk: [say('Are you speaking to {name} from the help desk?', standard)],
   }[standard?.kind] ?? [login.event ? say('{application} asks you to confirm', login) : say('Sign in to {application}?', login), login.text];
   write(part('h2'), title);
-  // A node of an earlier release passes on characters that reorder text. The answer still signs the text as it came.
+  // Characters that reorder text could disguise it. The answer still signs the text as it came.
   write(part('.about'), text?.replace(/\p{Bidi_Control}/gu, ''));
   const facts = {
     account: login.key.username,

@@ -115,7 +115,7 @@ fn charts_have_axes_and_stay_light_over_a_year() {
         vpn.ask_all(&vec![Question::login("stranger", "wrong,000000"); 42]).await;
         let mut tab = ann_as(&at, "auditor").await;
         for (page, step) in
-            [("/reports/usage?days=30", "day"), ("/reports/usage?days=365", "7 days")]
+            [("/reports/usage?period=30d", "day"), ("/reports/usage?period=365d", "7 days")]
         {
             tab.open(page).await;
             assert!(tab.page.text().contains(&format!("Sign-ins per {step}")), "{:?}", tab.page);

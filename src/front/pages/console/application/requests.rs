@@ -85,7 +85,7 @@ pub(super) fn described(cx: &ConsoleRequest, client: &ClientView, latest: Latest
 /// A sign-in, in the words of the list of sign-ins.
 fn result(login: &AttemptView) -> Text {
     let AttemptView { username, time, .. } = login;
-    let (reason, advice) = (login.reason_label(), login.recommendation());
+    let (reason, advice) = (login.reason_label(), login.next_step.as_str());
     match login.accepted {
         true => Text::notice(
             Tone::Good,

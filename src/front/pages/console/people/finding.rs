@@ -121,12 +121,8 @@ fn state(user: &UserView) -> Option<(String, &'static str)> {
         UserState::Blocked => {
             (format!("Blocked {detail}{stop}"), "Verify the caller before unblocking the user.")
         }
-        UserState::Locked if !user.restrictions.is_empty() => return None,
-        // A node of 1.0 lists no restrictions.
-        UserState::Locked => (
-            format!("Locked out {detail}."),
-            "Too many failed attempts. Verify the caller before unlocking the user.",
-        ),
+        // Its restrictions say more.
+        UserState::Locked => return None,
         UserState::Enabled if user.expired => return None,
         UserState::Enabled if user.unreachable => (
             "No SMS or voice provider is configured for the user's phone number.".to_owned(),
@@ -186,6 +182,6 @@ fn cause(attempts: &[AttemptView]) -> Option<Text> {
         ),
     };
     let worked = worked.map(|it| format!(" The last successful sign-in was at {}.", it.time));
-    let next = format!("{}{locked}{}", last.recommendation(), worked.unwrap_or_default());
+    let next = format!("{}{locked}{}", last.next_step.as_str(), worked.unwrap_or_default());
     Some(Text::notice(Tone::Warn, what, next).link("View details", sign_ins::page_of(last)))
 }

@@ -33,15 +33,12 @@ const MONTHS: [&str; 12] = [
     "December",
 ];
 
-/// The period that `query` asks for, as the API reads it. Dates win over the list. `days` is from release 1.0.
+/// The period that `query` asks for, as the API reads it. Dates win over the list.
 pub(super) fn chosen(query: &FormData, usual: &str) -> String {
     match (query.given("first"), query.given("last")) {
         (Some(first), Some(last)) => format!("{first}..{last}"),
         (Some(day), None) | (None, Some(day)) => day.to_owned(),
-        (None, None) => {
-            let days = query.given("days").map(|days| format!("{days}d"));
-            query.text("period").or(days).unwrap_or_else(|| usual.to_owned())
-        }
+        (None, None) => query.text("period").unwrap_or_else(|| usual.to_owned()),
     }
 }
 

@@ -1,15 +1,14 @@
 //! Sign-ins and coverage for any period.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 
 use watchword_api::{
-    ApplicationCount, GroupQuery, ListApplications, ListGroups, MethodCoverage, PeriodCount,
-    PeriodQuery, PeriodReport, ReasonCode, ShowApplication, ShowPeriodReport,
+    ApplicationCount, GroupQuery, ListApplications, ListGroups, MethodCoverage, PeriodQuery,
+    PeriodReport, ReasonCode, ShowApplication, ShowPeriodReport,
 };
 use watchword_sign_in::{PageError, PageResult};
 
-use super::{logins, period, share};
+use super::{period, share};
 use crate::console::application;
 use crate::console::component::{
     Action, Card, CardColumns, Cell, Chart, Field, Figures, Form, Shares, Table, Text, Tone, View,
@@ -20,9 +19,6 @@ use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::address;
 
 pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
-    if cx.query.has("csv") && !cx.query.has("period") {
-        return released_file(&cx).await;
-    }
     let chosen = period::chosen(&cx.query, "30d");
     let application = cx.query.text("application");
     let group = cx.query.text("group");
@@ -138,21 +134,4 @@ fn by_code(
     };
     Table::new(&[heading, "Sign-ins", "Percentage"], codes.into_iter().map(row))
         .otherwise("None in this period.")
-}
-
-/// The file of release 1.0, for scripts that download it: days in UTC, from the sign-in log.
-async fn released_file(cx: &ConsoleRequest) -> PageResult {
-    let (usage, _) = logins(cx).await?;
-    let methods: BTreeSet<_> = usage.periods.iter().flat_map(|day| day.methods.keys()).collect();
-    let columns =
-        ["day", "accepted", "refused"].into_iter().chain(methods.iter().map(|it| it.as_str()));
-    let row = |day: &PeriodCount| {
-        let by_method = methods.iter().map(|method| day.methods.get(*method).copied().unwrap_or(0));
-        let counts = [day.accepted, day.refused].into_iter().chain(by_method).map(Cell::number);
-        [Cell::time(day.since.get(..10).unwrap_or_default())].into_iter().chain(counts).collect()
-    };
-    csv_export::table(
-        "usage",
-        &Table::new(&columns.collect::<Vec<_>>(), usage.periods.iter().map(row)),
-    )
 }

@@ -72,7 +72,7 @@ fn explanation(attempt: &AttemptView) -> Option<Text> {
     let reason = format!("{}.", attempt.reason_label());
     match attempt.result() {
         SignInResult::Denied | SignInResult::Incomplete => {
-            Some(Text::notice(Tone::Warn, reason, attempt.recommendation()))
+            Some(Text::notice(Tone::Warn, reason, attempt.next_step.as_str()))
         }
         SignInResult::Continued => Some(Text::notice(
             Tone::Plain,

@@ -34,13 +34,12 @@ const BRIEF_ROWS: usize = 5;
 pub(super) const DECIDED_ALONE: &str = "sign-ins?result=alone&hours=all";
 pub(super) const OBJECTED: &str = "sign-ins?result=objected&hours=all";
 /// The parameters that select sign-ins.
-const FILTERS: [&str; 12] = [
+const FILTERS: [&str; 11] = [
     "user",
     "client",
     "application",
     "result",
     "code",
-    "reason",
     "remote",
     "hours",
     "day",
@@ -165,9 +164,7 @@ fn filter(cx: &ConsoleRequest, mut applications: Vec<String>, shown: &[AttemptVi
         Field::time("start", "Start time").only_if("hours", "day"),
         Field::time("end", "End time").only_if("hours", "day"),
     ];
-    // Bookmarks of earlier releases search the text of the reason.
-    let words = cx.query.has("reason").then(|| Field::text("reason", "Reason text"));
-    Form::filter(cx, fields.into_iter().chain(words))
+    Form::filter(cx, fields)
 }
 
 /// The custom range that a page asks for, in milliseconds since 1970. `None`: it asks for another span.
@@ -210,7 +207,7 @@ fn selection(filter: &FormData) -> Result<AttemptQuery, PageError> {
         user: filter.text("user"),
         client: filter.text("client"),
         application: filter.text("application"),
-        reason: filter.text("reason"),
+        reason: None,
         reason_code: filter.has("code").then(|| filter.choice("code")).transpose()?,
         remote: filter.text("remote"),
         accepted,

@@ -241,7 +241,7 @@ pub(super) fn requests(args: OneClientArgs) -> Done {
             login.time,
             login.username,
             login.reason_label(),
-            login.recommendation()
+            login.next_step.as_str()
         )
     }));
     lines.extend(previous_secret_senders.iter().map(|sender| {

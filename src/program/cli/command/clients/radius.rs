@@ -63,7 +63,7 @@ impl EditRadiusArgs {
         let change = RadiusChange {
             secret: self.secret_file.as_deref().map(read_secret).transpose()?,
             keep_old_secret_seconds: overlap.unwrap_or(0),
-            // Beside a new secret, 0 does that already, also at nodes of earlier releases.
+            // Beside a new secret, 0 does that already.
             revoke_old_secret: overlap == Some(0) && self.secret_file.is_none(),
             ..self.requests.change()
         };

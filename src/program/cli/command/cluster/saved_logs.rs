@@ -49,7 +49,7 @@ pub(super) fn save(node: &Connection, file: &Path, backup: &Backup) -> Done {
     }
     let folder = LogFolder::beside(file, &backup.header.cluster);
     let fetch = |first| node.call(DownloadLogSegment { first }).map_err(|Failure(reason)| reason);
-    // Scripts of earlier releases take a failure for a missing backup.
+    // The backup itself is complete, and a script would take a failure for a missing one.
     match folder.update(history, fetch) {
         Ok(written) => print_note(&format!(
             "the audit and sign-in logs are in {} ({} updated); keep that folder beside the backup",

@@ -157,9 +157,7 @@ impl Request {
 
     /// Makes it fail unless its changes stay what they are now.
     pub(super) fn pin_changes(&mut self) -> Done {
-        let digest = send(self, DryRun { dry_run: true })?.digest;
-        // A node of an earlier release has none.
-        self.body.plan = (!digest.is_empty()).then_some(digest);
+        self.body.plan = Some(send(self, DryRun { dry_run: true })?.digest);
         Ok(())
     }
 

@@ -158,8 +158,7 @@ pub(super) fn run(args: &ImportTokensArgs) -> Done {
     verdict(args, &file, &report)
 }
 
-/// The tokens of a maker do not depend on each other. So their file may be larger than a request,
-/// and nodes of earlier releases take it, too.
+/// The tokens of a maker do not depend on each other. So their file may be larger than a request.
 fn send_in_batches(args: &ImportTokensArgs, file: TokenFile) -> Done {
     let row = |Entry { place, owner, item, .. }| match item {
         Ok(Item::Token(mut device)) => {
