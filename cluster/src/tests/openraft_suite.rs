@@ -57,15 +57,21 @@ impl StoreBuilder<TypeConfig, LogStore, StateMachine> for InMemory {
     }
 }
 
+/// The suite is one function. Without optimisation, its frame has a state machine for each case.
+fn on_large_stack(suite: fn()) {
+    let thread = std::thread::Builder::new().stack_size(8 << 20).spawn(suite);
+    thread.expect("a thread").join().expect("passes");
+}
+
 #[test]
 #[ignore = "slow"]
 fn the_durable_store_passes_openrafts_suite() {
-    TypeConfig::run(async { Suite::test_all(OnDisk).await }).expect("passes");
+    on_large_stack(|| TypeConfig::run(Suite::test_all(OnDisk)).expect("passes"));
 }
 
 #[test]
 fn the_store_in_memory_passes_openrafts_suite() {
-    TypeConfig::run(async { Suite::test_all(InMemory).await }).expect("passes");
+    on_large_stack(|| TypeConfig::run(Suite::test_all(InMemory)).expect("passes"));
 }
 
 /// openraft would send the later entries as if they were the purged ones.

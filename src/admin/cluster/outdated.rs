@@ -16,7 +16,8 @@ use crate::replica::Replica;
 
 /// Why the node is not ready, and refuses changes.
 pub(crate) const WAITING: &str = "the data is from a release before 1.1, or from an upgrade to 1.1 that was \
-    not finished; it is upgraded as soon as a majority of the voters runs this release";
+    not finished; it is upgraded as soon as a majority of the voters runs this release, and \
+    `watchword status` shows no other problem";
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 /// Brings the cluster's data to the oldest feature level at which nodes serve.

@@ -178,7 +178,8 @@ pub async fn restore(
     match state.name_founder(name, &host::name(), site) {
         // That is no reason to hold up a restore.
         Err(Refusal::FeatureDisabled(_)) => tracing::warn!(
-            "the backup records no node names or sites; set them with `watchword members edit`"
+            "the backup is too old for node names and sites, so --name and --site have no effect; \
+             start the node, then run: watchword members edit"
         ),
         named => named.map_err(AdminError::from)?,
     }

@@ -36,7 +36,7 @@ fn sign_ins_are_found_by_what_their_columns_show() {
             ("application=gone", &[]),
             ("client=vpn-2", &["dora"]),
             ("user=CONTOSO%5Ccarl", &["CONTOSO\\carl"]),
-            ("reason=Unknown+User", &["dora", "CONTOSO\\carl"]),
+            ("code=unknown_user", &["dora", "CONTOSO\\carl"]),
             ("remote=192.0.2.1", &["CONTOSO\\carl"]),
             ("remote=192.0.2.0/24&result=refused", &["dora", "CONTOSO\\carl"]),
             ("remote=firefox+on+windows&result=accepted", &["ann"]),

@@ -113,7 +113,8 @@ fn preview(node: &Connection, view: &UpgradeView) -> UpgradePreview {
 
 fn print_preview(preview: &UpgradePreview) -> Done {
     for effect in &preview.effects {
-        print_line(&format!("\n{}", effect.code.explanation()))?;
+        print_line("")?;
+        print_line(effect.code.explanation())?;
         print_line(&format!("  {}", effect.affected.join(", ")))?;
     }
     if !preview.effects.is_empty() {
