@@ -1,6 +1,7 @@
 //! The canonical form of XML, which is what a signature covers (W3C xml-c14n and xml-exc-c14n).
 //!
-//! A parsed document has no comments, DTD or processing instructions, so only elements and text are left.
+//! A parsed document has no DTD or processing instructions, and comments are left out, so only elements and
+//! text are written.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -84,7 +85,7 @@ impl Canonicalization {
 /// The name that begins at `offset` in the document, with its prefix. The tree keeps no prefixes.
 fn written_name<'a>(node: Node<'a, 'a>, offset: usize) -> &'a str {
     let rest = node.document().input_text().get(offset..).unwrap_or_default();
-    rest.split([' ', '=', '>']).next().unwrap_or_default()
+    rest.split([' ', '\t', '\r', '\n', '=', '/', '>']).next().unwrap_or_default()
 }
 
 fn prefix_of(name: &str) -> &str {
@@ -115,6 +116,38 @@ pub fn escape(text: &str, is_attribute: bool, out: &mut String) {
             ('\n', true) => out.push_str("&#xA;"),
             _ if is_allowed(character) => out.push(character),
             _ => out.push(char::REPLACEMENT_CHARACTER),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::xml::Document;
+
+    proptest! {
+        #[test]
+        fn every_spelling_of_a_document_has_one_canonical_form(
+            gap in "[ \t\r\n]{1,3}",
+            pad in "[ \t\r\n]{0,2}",
+            q in "['\"]",
+            comment in "(<!--[a-z<>& ]{0,4}-->)?",
+            end in "/>|></p:b>",
+            text in prop::sample::select(vec!["&lt;", "&#60;", "<![CDATA[<]]>"]),
+        ) {
+            let written = format!(
+                "{comment}<p:a{gap}p:y{pad}={pad}{q}2{q}{gap}xmlns:p{pad}={q}urn:p{q}{gap}x={q}1{q}{pad}>\
+                 {comment}<p:b{pad}{end}s{comment}{text}t</p:a{pad}>{pad}"
+            );
+            let document = Document::parse(&written, 2).expect("well-formed");
+            for form in [Canonicalization::Inclusive, Canonicalization::Exclusive(Vec::new())] {
+                prop_assert_eq!(
+                    form.write(document.root(), None),
+                    r#"<p:a xmlns:p="urn:p" x="1" p:y="2"><p:b></p:b>s&lt;t</p:a>"#
+                );
+            }
         }
     }
 }
