@@ -102,13 +102,6 @@ impl State {
         Ok(())
     }
 
-    /// Whether a log index may have stood for another entry, before a restore or `recover`. A restored
-    /// cluster has users who are older than its first node.
-    pub fn may_reuse_indexes(&self) -> bool {
-        let founded = self.nodes.get(FOUNDER).map(|founder| founder.admitted);
-        self.nodes.epoch > 0 || self.users.iter().any(|(_, user)| Some(user.created) < founded)
-    }
-
     /// The earliest time from which on every TOTP device of a state restored at `now` is accepted
     /// again.
     pub fn totp_accepted_from(&self) -> Option<Timestamp> {

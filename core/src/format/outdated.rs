@@ -3,8 +3,11 @@
 //! Only `apply` knows the earlier levels, because it must replay their logs. Replicas end at different entries,
 //! so no node may change its own: the level rises by ordinary entries.
 
+use std::cmp::Reverse;
+
 use super::Format;
 use crate::command::{ChangeSettings, ChangeUser, Command, EnableFeature, UserChange};
+use crate::limits::TEXT_BYTES_MAX;
 use crate::settings::Value;
 use crate::state::State;
 use crate::user::name::UserName;
@@ -65,16 +68,30 @@ impl State {
         }
     }
 
-    /// Earlier levels ignored most domains in usernames. Those that users have recently typed keep working.
+    /// Earlier levels ignored most domains in usernames. Those that users have recently typed keep working,
+    /// the most used first.
     fn keep_realms(&self, raise: &mut Raise) {
         if self.rules().matches_issued_names {
             return;
         }
-        let realms = Vec::from_iter(self.unlisted_realms().into_keys().map(|it| it.to_string()));
+        let mut in_use = Vec::from_iter(self.unlisted_realms());
+        in_use.sort_by_key(|(_, sign_ins)| Reverse(*sign_ins));
+        let mut realms = String::new();
+        for (realm, _) in in_use {
+            let longer =
+                if realms.is_empty() { realm.to_string() } else { format!("{realms},{realm}") };
+            if longer.len() <= TEXT_BYTES_MAX {
+                realms = longer;
+                continue;
+            }
+            raise.notes.push(format!(
+                "usernames with the domain {} are now denied, because user.realms has no room for it",
+                realm.name
+            ));
+        }
         if realms.is_empty() {
             return;
         }
-        let realms = realms.join(",");
         raise.notes.push(format!("user.realms is now {realms}, as in recent sign-ins"));
         let changes = vec![("user.realms".into(), Some(Value::Text(realms.into())))];
         raise

@@ -222,6 +222,31 @@ fn an_upgrade_keeps_the_names_in_applications_and_lists_the_realms_in_use() {
     assert_eq!(replica.known_as(1), "ann@corp.example");
 }
 
+#[test]
+fn an_upgrade_keeps_the_most_used_realms_that_fit_and_names_the_others() {
+    for count in [1, 8, 9, 10, 40] {
+        let mut replica = with_wiki(3);
+        replica.change(&root(), named(1, "jo", &["jo@corp.example"]));
+        let branches = Vec::from_iter((0..count).map(|number| format!("branch{number}.example")));
+        for branch in &branches {
+            replica.enter_wiki(1, &format!("jo@{branch}"));
+        }
+        replica.enter_wiki(1, "jo@west.example");
+        replica.enter_wiki(1, "jo@west.example");
+
+        let raise = replica.state.raise();
+        for command in raise.commands {
+            assert_eq!(replica.apply(command), Applied::Done);
+        }
+        assert_eq!(replica.state.find_user("jo@west.example"), Ok(Some(user_id(1))));
+        for branch in &branches {
+            let is_kept = replica.state.find_user(&format!("jo@{branch}")) == Ok(Some(user_id(1)));
+            let denied = format!("{branch} are now denied");
+            assert_ne!(is_kept, raise.notes.iter().any(|note| note.contains(&denied)), "{branch}");
+        }
+    }
+}
+
 const ACCOUNTS: [&str; 3] = ["ann", "bob", "cy"];
 const DOMAINS: [&str; 3] = ["corp", "lab", "partner"];
 

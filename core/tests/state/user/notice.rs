@@ -127,20 +127,19 @@ fn a_link_fits_no_other_change_at_the_same_log_index() {
         replica.apply(between);
         replica.change(&root(), bypass(user));
         let binding = replica.state.link_binding(replica.index()).expect("a notice");
-        (replica.index(), binding, replica.state.may_reuse_indexes())
+        (replica.index(), binding)
     };
     let (nothing, recover) = (|| unblock(2), || Command::from(Recover { node: 1 }));
-    let (index, sent, may_reuse) = link(backup.clone(), nothing(), 1, 1_000);
-    assert!(!may_reuse);
+    let (index, sent) = link(backup.clone(), nothing(), 1, 1_000);
     founding.authority.cluster = ClusterId([8; 16]);
     let state = backup.state.clone().restored(Timestamp(START + 1), &founding);
     let restored = Replica { state, ..backup.clone() };
-    for (what, (same, other, may_reuse)) in [
+    for (what, (same, other)) in [
         ("another cluster", link(restored, nothing(), 1, 1_000)),
         ("another person", link(backup.clone(), recover(), 2, 1_000)),
         ("another change", link(backup.clone(), recover(), 1, 2_000)),
     ] {
-        assert!(same == index && may_reuse, "{what}");
+        assert_eq!(same, index, "{what}");
         assert_ne!(other, sent, "{what}");
     }
 }
