@@ -122,7 +122,7 @@ fn after_a_restore_without_logs_the_archive_begins_anew_and_former_users_can_be_
     assert_eq!(data["logins"][0]["username"], "johanna", "{data}");
     assert_eq!(data["history"][0]["detail"], "has left", "{data}");
     node.cli(&["user", "delete", "johanna", "--erase", "--yes"]).done();
-    for listing in [&["attempts"][..], &["user", "history"], &["audit"]] {
+    for listing in [&["sign-ins"][..], &["user", "history"], &["audit"]] {
         let listed = node.cli(listing).done();
         assert!(!listed.contains("johanna"), "{listed}");
     }

@@ -21,14 +21,17 @@ fn ask(url: &str, arguments: &[&str]) -> (Answer, String) {
     ((said.status, field("error")), field("message"))
 }
 
-/// Sends a request to the administrators' socket.
+/// Sends a request to the administrators' socket. The answer must be a problem (RFC 9457).
 fn administer(node: &Node, method: &str, path: &str, arguments: &[&str]) -> (Answer, String) {
     let socket = node.directory().path("data/admin.sock").display().to_string();
     let fixed = ["--unix-socket", &socket, "--request", method];
-    ask(
-        &format!("http://watchword/MultiFactorAuthWebServiceSdk{path}"),
-        &[&fixed[..], arguments].concat(),
-    )
+    let url = format!("http://watchword/MultiFactorAuthWebServiceSdk{path}");
+    let said = fetch(&url, &[&fixed[..], arguments].concat());
+    assert_eq!(said.kind, "application/problem+json", "{url}: {said:?}");
+    let problem: Value = serde_json::from_str(&said.body).expect("JSON");
+    let (_, kind) = problem["type"].as_str().and_then(|it| it.split_once('#')).expect("a type");
+    let detail = problem["detail"].as_str().expect("a detail");
+    ((said.status, kind.to_owned()), detail.to_owned())
 }
 
 #[test]
