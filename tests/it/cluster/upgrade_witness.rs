@@ -1,5 +1,5 @@
-//! Two full nodes and a witness of an earlier release are upgraded and rolled back, while users sign
-//! in. In each mixed state, leadership moves in both directions.
+//! Two full nodes and a witness of the previous release are upgraded, rolled back and upgraded for
+//! good, while users sign in. In each mixed state, leadership moves in both directions.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -94,7 +94,7 @@ fn leadership_moves_in_one_term_while_nodes_are_upgraded_beside_a_witness() {
             scope.spawn(move || log_in(worker, servers, passcodes, &done))
         };
         let workers: Vec<_> = (0..WORKERS).map(spawn).collect();
-        for program in [Path::new(program()), &released] {
+        for program in [Path::new(program()), &released, Path::new(program())] {
             go_on(&sign_ins);
             replace_full_node(&mut nodes, 1, program);
             transfer_there_and_back(&nodes);
@@ -103,6 +103,11 @@ fn leadership_moves_in_one_term_while_nodes_are_upgraded_beside_a_witness() {
             go_on(&sign_ins);
             replace_full_node(&mut nodes, 2, program);
         }
+        go_on(&sign_ins);
+        let upgrade = nodes[0].cli(&["upgrade", "--finish", "--format", "json"]).json();
+        assert_eq!(upgrade["feature_level"], upgrade["newest"]);
+        println!("the upgrade is finished");
+        transfer_there_and_back(&nodes);
         go_on(&sign_ins);
         drop(sign_ins);
         let counts = workers.into_iter().map(|worker| worker.join().expect("no sign-in fails"));
