@@ -291,7 +291,11 @@ async function start(kind, folder, trustedKey) {
     page.setDefaultTimeout(TIMEOUT_MS);
     await page.setViewport({ width: 1280, height: 800 });
     if (!script) await page.setJavaScriptEnabled(false);
-    page.on('pageerror', (error) => { throw new Error(`a script fails at ${page.url()}: ${error.message}`); });
+    // A script also fails if another has not arrived.
+    const lost = [];
+    page.on('requestfailed', (request) => lost.push(`${request.url()}: ${request.failure()?.errorText}`));
+    page.on('response', (response) => { if (response.status() >= 400) lost.push(`${response.url()}: ${response.status()}`); });
+    page.on('pageerror', (error) => { throw new Error([`a script fails at ${page.url()}: ${error.message}`, ...lost.slice(-5)].join('\n')); });
     return new Person(page, { look: looks ? looker(page, folder, weights, hasLogo) : undefined, marionette: isFirefox && marionette, hasScript: script });
   };
   return { person, weights, close: () => browser.close() };
