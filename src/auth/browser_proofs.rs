@@ -1,6 +1,6 @@
 //! What a browser brings to a login besides what its user types.
 
-use watchword_core::login::remembered_browser::BrowserDigest;
+use watchword_core::login::memory::remembered_browser::BrowserDigest;
 
 use crate::PasskeyAnswer;
 

@@ -61,7 +61,7 @@ pub(crate) struct PendingLogin {
     /// What was asked for.
     pub(crate) expected: Expected,
     /// The request for which attributes are kept until the answer; see
-    /// [`watchword_core::login::held_reply`].
+    /// [`watchword_core::login::challenge::held_reply`].
     pub(crate) reply: Option<RequestId>,
 }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use watchword_core::Applied;
 use watchword_core::command::HoldReply;
 use watchword_core::id::RequestId;
-use watchword_core::login::held_reply::HeldReply;
+use watchword_core::login::challenge::held_reply::HeldReply;
 use watchword_keys::Owner;
 
 use crate::challenge::PendingLogin;

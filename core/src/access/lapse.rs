@@ -1,4 +1,4 @@
-//! Checks stored grants against their [evidence](crate::login::evidence), and ends those that have lapsed.
+//! Checks stored grants against their [evidence](crate::login::access::evidence), and ends those that have lapsed.
 //!
 //! Each use of a grant is checked, so a lapse takes effect at once. Ending the grant makes that final, and
 //! sends its logout. An entry ends the grants that it affects; the leader sweeps up those that time has ended.
@@ -11,8 +11,8 @@ use super::{Access, Holder};
 use crate::client::Client;
 use crate::gateway::{GatewaySession, SessionKey, SessionStatus};
 use crate::id::{AccessId, ClientId, UserId};
+use crate::login::access::evidence::Evidence;
 use crate::login::attempt::Acceptance;
-use crate::login::evidence::Evidence;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::web::{ClientSession, Entered};

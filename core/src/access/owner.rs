@@ -9,10 +9,10 @@ use crate::access::role::{Grant, OWNER};
 use crate::client::CONSOLE;
 use crate::command::Refusal;
 use crate::id::UserId;
+use crate::login::access::outlook::Outlook;
+use crate::login::access::password_source::Accounts;
 use crate::login::access::{Origin, Situation};
-use crate::login::admission::Entrance;
-use crate::login::outlook::Outlook;
-use crate::login::password_source::Accounts;
+use crate::login::lockout::admission::Entrance;
 use crate::state::State;
 use crate::user::device::Device;
 

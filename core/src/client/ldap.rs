@@ -19,7 +19,7 @@ pub struct LdapClient {
     /// The accounts with which it searches. They need no second factor.
     pub lookup_accounts: Arc<[LookupAccount]>,
     /// For how many milliseconds after a user's answer further binds share it; see
-    /// [`crate::login::burst`]. With zero, an answer covers only the binds that were waiting for it.
+    /// [`crate::login::challenge::burst`]. With zero, an answer covers only the binds that were waiting for it.
     pub burst_ms: u64,
     /// Whether, without a window, not even those share it.
     pub prompts_each_bind: bool,

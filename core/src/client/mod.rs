@@ -39,9 +39,9 @@ pub use crate::client::web::{
 use crate::factor::Factor;
 use crate::gateway::DisconnectRule;
 use crate::id::{ClientId, DirectoryId, PolicyId, UserId};
+use crate::login::access::old_server::OldServer;
 use crate::login::attempt::Asker;
-use crate::login::old_server::OldServer;
-use crate::login::remembered::LoginKey;
+use crate::login::memory::remembered::LoginKey;
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::time::Timestamp;

@@ -3,7 +3,7 @@
 use super::Refusal;
 use crate::id::ChallengeId;
 use crate::login::attempt::{Attempt, Verdict};
-use crate::login::open_challenge::{ChallengeMethod, OpenChallenge};
+use crate::login::challenge::open_challenge::{ChallengeMethod, OpenChallenge};
 use crate::node::NodeId;
 use crate::sync::PersonOutcome;
 use crate::time::Timestamp;
@@ -47,7 +47,7 @@ pub struct Decision {
     pub attempt: u64,
     /// True when an earlier entry decided it and this one changed nothing.
     pub repeated: bool,
-    /// Whether a directory's reply is held for it; see [`crate::login::held_reply`].
+    /// Whether a directory's reply is held for it; see [`crate::login::challenge::held_reply`].
     pub has_reply: bool,
 }
 

@@ -62,15 +62,15 @@ use crate::id::{
     AccessId, BrowserId, ClientId, DeviceId, DirectoryId, ObjectId, ProviderId, RequestId,
     SigningKeyId, SourceId, UserId,
 };
+use crate::login::access::old_server::OldServer;
 use crate::login::attempt::{Acceptance, Asker, Attempt, Reason};
 use crate::login::browser::{Browser, BrowserName, System};
-use crate::login::burst::{BurstAnswer, Follower};
 use crate::login::challenge::ChallengeRef;
-use crate::login::old_server::OldServer;
-use crate::login::open_challenge::{LoginMark, OpenChallenge, SmsDigest};
-use crate::login::redemption::Redemption;
-use crate::login::remembered_browser::{BrowserDigest, RememberedBrowser};
-use crate::login::unfinished::{LoginProgress, PasswordDue};
+use crate::login::challenge::burst::{BurstAnswer, Follower};
+use crate::login::challenge::open_challenge::{LoginMark, OpenChallenge, SmsDigest};
+use crate::login::challenge::unfinished::{LoginProgress, PasswordDue};
+use crate::login::memory::redemption::Redemption;
+use crate::login::memory::remembered_browser::{BrowserDigest, RememberedBrowser};
 use crate::node::{JoinToken, Node, NodeId, VotePolicy};
 use crate::provider::{Gateway, MailOptions, OAuth, OAuthGrant, ProviderFields, WebhookFormat};
 use crate::sealed::{KeyId, Sealed};

@@ -38,14 +38,14 @@ use crate::https::{Acme, AcmeChallenge, AcmeKeyType, Https, HttpsCertificate};
 use crate::id::{
     AccessId, ClientId, DeviceId, GroupId, ObjectId, PolicyId, RequestId, SourceId, UserId,
 };
-use crate::login::admission::Entrance;
 use crate::login::attempt::{Acceptance, Attempt, Exemption, Reason};
 use crate::login::browser::Browser;
-use crate::login::burst::BurstAnswer;
-use crate::login::guess_budget::Guesses;
-use crate::login::habits::Habits;
+use crate::login::challenge::burst::BurstAnswer;
+use crate::login::lockout::admission::Entrance;
+use crate::login::lockout::guess_budget::Guesses;
+use crate::login::lockout::stored_passcode::StoredPasscodes;
 use crate::login::lockout::{Lockout, PasswordMark, WrongPasswords};
-use crate::login::stored_passcode::StoredPasscodes;
+use crate::login::memory::habits::Habits;
 use crate::node::NodeId;
 use crate::sparse::Sparse;
 use crate::sync::{

@@ -42,15 +42,15 @@ use crate::id::{
     RequestId, SourceId, TokenId, UserId,
 };
 use crate::incident::{Incident, IncidentDelivery};
-use crate::login::admission::Entrance;
+use crate::login::access::evidence::Evidence;
+use crate::login::access::gap::Exception;
+use crate::login::access::requirement::Requirement;
 use crate::login::attempt::{Acceptance, Attempt, Reason};
-use crate::login::denied_input::{DeniedInput, InputMark};
-use crate::login::evidence::Evidence;
-use crate::login::gap::Exception;
-use crate::login::guess_budget::Guesses;
-use crate::login::habits::Habits;
-use crate::login::recent_guesses::RecentGuesses;
-use crate::login::requirement::Requirement;
+use crate::login::lockout::admission::Entrance;
+use crate::login::lockout::denied_input::{DeniedInput, InputMark};
+use crate::login::lockout::guess_budget::Guesses;
+use crate::login::lockout::recent_guesses::RecentGuesses;
+use crate::login::memory::habits::Habits;
 use crate::node::NodeId;
 use crate::provider::{ProviderEntry, ProviderFields};
 use crate::report::coverage::Coverage;

@@ -10,7 +10,7 @@ use super::{DisconnectOutcome, RecentDisconnect, SessionAttribute, SessionDescri
 use crate::format::Rules;
 use crate::id::{ClientId, UserId};
 use crate::limits::{GATEWAY_SESSION_MS, GATEWAY_SESSIONS_MAX, USER_GATEWAY_SESSIONS_MAX};
-use crate::login::evidence::Evidence;
+use crate::login::access::evidence::Evidence;
 use crate::node::NodeId;
 use crate::persistent_map::OrdMap;
 use crate::state::State;

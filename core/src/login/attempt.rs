@@ -44,7 +44,7 @@ pub struct Attempt {
     pub has_local_password: bool,
     /// The decision.
     pub verdict: Verdict,
-    /// Whether a directory's reply is held for it; see [`crate::login::held_reply`].
+    /// Whether a directory's reply is held for it; see [`crate::login::challenge::held_reply`].
     pub has_reply: bool,
     /// There if a deputy has decided it, and has handed it in at `time`.
     pub alone: Option<Arc<DecidedAlone>>,
@@ -167,7 +167,7 @@ pub enum Acceptance {
     Passkey(DeviceId),
     /// The code of an invitation, at the portal.
     Invited,
-    /// The user has approved another bind of the same [burst](crate::login::burst).
+    /// The user has approved another bind of the same [burst](crate::login::challenge::burst).
     Burst,
     /// A passkey that has verified its user, without a password.
     PasskeyAlone(DeviceId),
@@ -175,7 +175,7 @@ pub enum Acceptance {
     Browser,
     /// A second factor that the user has shown earlier in the same [session](crate::web).
     Session,
-    /// The client's [old server](crate::login::old_server) has accepted a user who has not moved yet.
+    /// The client's [old server](crate::login::access::old_server) has accepted a user who has not moved yet.
     OldServer,
     /// A temporary access pass.
     AccessPass,
@@ -467,7 +467,7 @@ pub enum Reason {
     /// The user's end date has come.
     #[error("account expired")]
     AccountEnded,
-    /// The user's [guess budget](super::guess_budget) is used up, and the method can be guessed.
+    /// The user's [guess budget](super::lockout::guess_budget) is used up, and the method can be guessed.
     #[error("too many passcodes were guessed")]
     GuessBudgetSpent,
     /// The user has not signed in for too long.

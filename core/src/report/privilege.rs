@@ -15,7 +15,7 @@ use crate::command::Command;
 use crate::history::retention::Log;
 use crate::id::{CampaignId, ClientId, UserId};
 use crate::limits::ENDED_TENURES_MAX;
-use crate::login::gap::Exception;
+use crate::login::access::gap::Exception;
 use crate::persistent_map::{OrdMap, changes};
 use crate::state::State;
 use crate::time::Timestamp;

@@ -1,7 +1,7 @@
 //! Whether a change has given a user a way back in. Such a change may need a verified caller.
 
 use crate::id::UserId;
-use crate::login::restriction::{Restriction, RestrictionKind};
+use crate::login::lockout::restriction::{Restriction, RestrictionKind};
 use crate::state::State;
 use crate::user::User;
 

@@ -3,7 +3,7 @@
 use crate::client::{Client, SecondFactor};
 use crate::factor::Factor;
 use crate::id::ClientId;
-use crate::login::evidence::Evidence;
+use crate::login::access::evidence::Evidence;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;

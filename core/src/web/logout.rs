@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use crate::id::{AccessId, ClientId, UserId};
 use crate::limits::USER_CLIENT_SESSIONS_MAX;
-use crate::login::evidence::Evidence;
+use crate::login::access::evidence::Evidence;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;

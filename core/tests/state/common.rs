@@ -26,7 +26,7 @@ use watchword_core::id::{
 };
 use watchword_core::login::attempt::{Asker, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::login::held_reply::HeldReply;
+use watchword_core::login::challenge::held_reply::HeldReply;
 use watchword_core::node::Authority;
 use watchword_core::provider::{Gateway, ProviderFields};
 use watchword_core::sealed::{KeyId, Sealed};

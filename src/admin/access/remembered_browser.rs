@@ -1,4 +1,4 @@
-//! Remembered browsers: see [`watchword_core::login::remembered_browser`].
+//! Remembered browsers: see [`watchword_core::login::memory::remembered_browser`].
 
 use watchword_api::{self as api, BrowserSecret, BrowserView, LoginView, RememberedBrowserView};
 use watchword_auth::LoginStatus;
@@ -9,7 +9,7 @@ use watchword_core::access::actor::Actor;
 use watchword_core::command::{ForgetBrowsers, RememberBrowser};
 use watchword_core::id::{BrowserId, ClientId, UserId};
 use watchword_core::login::attempt::{Acceptance, Reason};
-use watchword_core::login::remembered_browser::RememberedBrowser;
+use watchword_core::login::memory::remembered_browser::RememberedBrowser;
 use watchword_core::state::State;
 
 use super::digest;

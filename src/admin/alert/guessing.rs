@@ -4,7 +4,7 @@ use watchword_api::{Advice, AlertCode, AlertView, Remedy};
 use watchword_base::clock::rfc3339;
 use watchword_core::access::role::UserScope;
 use watchword_core::id::UserId;
-use watchword_core::login::guess_budget::Guesses;
+use watchword_core::login::lockout::guess_budget::Guesses;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 

@@ -10,8 +10,8 @@ use watchword_core::client::{
 };
 use watchword_core::command::{ClientFields, PutClient};
 use watchword_core::id::{ClientId, PolicyId};
+use watchword_core::login::access::policy::needs_second;
 use watchword_core::login::attempt::Asker;
-use watchword_core::login::policy::needs_second;
 use watchword_core::state::State;
 
 use crate::{Admin, AdminError};

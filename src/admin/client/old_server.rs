@@ -3,7 +3,7 @@
 use watchword_api::{Advice, OldServerView, PolicyChange, Remedy};
 use watchword_base::clock;
 use watchword_core::client::{Client, PORTAL};
-use watchword_core::login::old_server::OldServer;
+use watchword_core::login::access::old_server::OldServer;
 use watchword_core::state::State;
 
 use super::invalid;

@@ -11,8 +11,8 @@ use watchword_base::clock::rfc3339;
 use watchword_core::client::SecondFactor;
 use watchword_core::factor::Factor;
 use watchword_core::id::RequestId;
+use watchword_core::login::access::front::Front;
 use watchword_core::login::attempt::Reason;
-use watchword_core::login::front::Front;
 use watchword_core::user::Method;
 
 use super::reply;

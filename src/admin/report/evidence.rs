@@ -10,7 +10,7 @@ use watchword_core::access::actor::Actor;
 use watchword_core::client::ExemptionScope;
 use watchword_core::history::record::{Event, Record};
 use watchword_core::history::retention::Log;
-use watchword_core::login::gap::{Exception, Gap};
+use watchword_core::login::access::gap::{Exception, Gap};
 use watchword_core::report::privilege::{Privilege, PrivilegeHolder, Tenure};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;

@@ -13,9 +13,9 @@ use watchword_core::client::{
 };
 use watchword_core::factor::Factor;
 use watchword_core::id::{ClientId, UserId};
+use watchword_core::login::access::front::{Front, Input};
+use watchword_core::login::access::usable_method::Obstacle;
 use watchword_core::login::access::{Origin, Situation};
-use watchword_core::login::front::{Front, Input};
-use watchword_core::login::usable_method::Obstacle;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;

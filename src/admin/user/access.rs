@@ -17,11 +17,11 @@ use watchword_core::client::{
 };
 use watchword_core::command::Checkpoint;
 use watchword_core::factor::Factor;
+use watchword_core::login::access::outlook::{Choices, Doubt, IssuedCode, Outlook};
+use watchword_core::login::access::password_source::{Accounts, PasswordObstacle};
+use watchword_core::login::access::usable_method::Obstacle;
 use watchword_core::login::access::{Denial, Origin, Situation, Waiver};
 use watchword_core::login::attempt::Reason;
-use watchword_core::login::outlook::{Choices, Doubt, IssuedCode, Outlook};
-use watchword_core::login::password_source::{Accounts, PasswordObstacle};
-use watchword_core::login::usable_method::Obstacle;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 

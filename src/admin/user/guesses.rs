@@ -5,7 +5,7 @@ use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
 use watchword_core::command::ResetGuesses;
 use watchword_core::id::UserId;
-use watchword_core::login::guess_budget::Guesses;
+use watchword_core::login::lockout::guess_budget::Guesses;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 

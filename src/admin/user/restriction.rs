@@ -2,7 +2,7 @@
 
 use watchword_api::{RestrictionCode, RestrictionView};
 use watchword_base::clock::rfc3339;
-use watchword_core::login::restriction::{Restriction, RestrictionKind};
+use watchword_core::login::lockout::restriction::{Restriction, RestrictionKind};
 
 pub(super) fn view(Restriction { kind, until }: Restriction) -> RestrictionView {
     let (code, text) = match kind {

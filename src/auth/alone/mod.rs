@@ -21,7 +21,7 @@ use tokio::time::Instant;
 use watchword_base::clock;
 use watchword_core::alone::Terms;
 use watchword_core::id::{ChallengeId, ClientId, UserId};
-use watchword_core::login::policy;
+use watchword_core::login::access::policy;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;

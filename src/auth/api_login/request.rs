@@ -7,7 +7,7 @@ use watchword_base::clock;
 use watchword_core::limits::{DECISION_MS, REPETITION_MS};
 use watchword_core::login::attempt::Asker;
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::login::open_challenge::OpenChallenge;
+use watchword_core::login::challenge::open_challenge::OpenChallenge;
 use watchword_core::mutant::Mutant;
 use zeroize::Zeroizing;
 

@@ -7,7 +7,7 @@ use watchword_base::compiled_here;
 use watchword_core::Applied;
 use watchword_core::command::{ChallengeReport, LoginClaim, StartChallenge};
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::login::open_challenge::{ChallengeMethod, OpenChallenge};
+use watchword_core::login::challenge::open_challenge::{ChallengeMethod, OpenChallenge};
 
 use crate::{Error, Logins};
 

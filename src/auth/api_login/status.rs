@@ -5,7 +5,7 @@ use watchword_core::command::{Decision, OpenedChallenge};
 use watchword_core::id::RequestId;
 use watchword_core::limits::REPETITION_MS;
 use watchword_core::login::attempt::{Acceptance, Asker, Attempt, Reason, Verdict};
-use watchword_core::login::open_challenge::{ChallengeMethod, OpenChallenge};
+use watchword_core::login::challenge::open_challenge::{ChallengeMethod, OpenChallenge};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use zeroize::Zeroizing;

@@ -3,9 +3,9 @@
 use watchword_base::clock;
 use watchword_core::factor::Factor;
 use watchword_core::id::UserId;
+use watchword_core::login::access::policy;
 use watchword_core::login::access::{Origin, Situation};
 use watchword_core::login::attempt::Asker;
-use watchword_core::login::policy;
 use watchword_core::user::device::{Contact, Device};
 
 use crate::challenge::{Expected, PendingLogin};

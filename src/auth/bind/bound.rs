@@ -5,7 +5,7 @@ use std::sync::Arc;
 use watchword_base::clock;
 use watchword_core::client::LookupAccount;
 use watchword_core::id::{ClientId, UserId};
-use watchword_core::login::evidence::Evidence;
+use watchword_core::login::access::evidence::Evidence;
 use watchword_core::state::State;
 
 use super::lookup::is_service_account;

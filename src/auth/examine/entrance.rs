@@ -5,8 +5,8 @@ use watchword_core::client::Source;
 use watchword_core::command::Typed;
 use watchword_core::directory::DirectoryKind;
 use watchword_core::factor::recovery::RecoveryCode;
-use watchword_core::login::admission::Entrance;
 use watchword_core::login::lockout::PasswordMark;
+use watchword_core::login::lockout::admission::Entrance;
 use watchword_core::user::recovery::AccessPass;
 
 use crate::challenge::{ChallengeToken, challenged_client};

@@ -1,4 +1,4 @@
-//! The node's part of the [guess budget](watchword_core::login::guess_budget): it tells typing errors from
+//! The node's part of the [guess budget](watchword_core::login::lockout::guess_budget): it tells typing errors from
 //! guesses, and reads two consecutive passcodes when the budget is used up.
 
 use std::sync::Arc;

@@ -5,7 +5,7 @@ use std::vec;
 
 use watchword_core::client::SecondFactor;
 use watchword_core::id::DeviceId;
-use watchword_core::login::front::Front;
+use watchword_core::login::access::front::Front;
 use watchword_core::provider::Medium;
 use watchword_core::user::Method;
 use watchword_core::user::device::{Contact, Device};

@@ -4,7 +4,7 @@
 //! Most of these pages are not ours. So we accept only origins that we know (Web Authentication level
 //! 3, section 13.4.9).
 
-use watchword_core::login::front::passkey_origin as parse;
+use watchword_core::login::access::front::passkey_origin as parse;
 use watchword_core::settings::Settings;
 
 use crate::Logins;

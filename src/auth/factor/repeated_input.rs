@@ -1,8 +1,8 @@
-//! The node's part of [charging an identical input once](watchword_core::login::denied_input).
+//! The node's part of [charging an identical input once](watchword_core::login::lockout::denied_input).
 
 use watchword_core::command::Typed;
 use watchword_core::login::attempt::Reason;
-use watchword_core::login::denied_input::InputMark;
+use watchword_core::login::lockout::denied_input::InputMark;
 use watchword_keys::Keyring;
 
 use crate::Error;

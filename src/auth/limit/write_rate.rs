@@ -11,7 +11,7 @@ use watchword_base::clock;
 use watchword_base::rate_limit::{RateLimiter, per_second};
 use watchword_core::command::{ChallengeReport, ContactFailure};
 use watchword_core::id::{ClientId, DeviceId, UserId};
-use watchword_core::login::open_challenge::OpenChallenge;
+use watchword_core::login::challenge::open_challenge::OpenChallenge;
 use watchword_core::state::State;
 use watchword_core::{Applied, Command, Refusal};
 

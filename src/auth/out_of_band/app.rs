@@ -17,7 +17,7 @@ use watchword_core::command::{ActivateApp, ChallengeReport, Decision, RemoveApp}
 use watchword_core::factor::digits;
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
 use watchword_core::login::attempt::Verdict;
-use watchword_core::login::open_challenge::{Approval, ChallengeMethod, OpenChallenge};
+use watchword_core::login::challenge::open_challenge::{Approval, ChallengeMethod, OpenChallenge};
 use watchword_core::provider::{Medium, ProviderEntry};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;

@@ -9,7 +9,7 @@ use watchword_core::client::{CONSOLE, ClientKind};
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
 use watchword_core::login::attempt::Asker;
 use watchword_core::login::browser::Browser;
-use watchword_core::login::open_challenge::{ChallengeMethod, OpenChallenge};
+use watchword_core::login::challenge::open_challenge::{ChallengeMethod, OpenChallenge};
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;

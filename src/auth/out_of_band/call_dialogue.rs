@@ -13,9 +13,9 @@ use watchword_core::command::{ChallengeReport, ContactFailure, PinLogin, RenewPi
 use watchword_core::factor::digits;
 use watchword_core::format::codec;
 use watchword_core::id::{ChallengeId, DeviceId};
+use watchword_core::login::access::policy;
 use watchword_core::login::attempt::Verdict;
-use watchword_core::login::open_challenge::Approval;
-use watchword_core::login::policy;
+use watchword_core::login::challenge::open_challenge::Approval;
 use watchword_core::recording::Prompt;
 use watchword_keys::{KeyError, Keyring, Owner};
 use zeroize::Zeroizing;

@@ -8,7 +8,7 @@ use watchword_base::{clock, compiled_here, log_throttle};
 use watchword_cluster::ProposeError;
 use watchword_core::command::{AnswerChallenge, ChallengeReport, ContactFailure, Decision};
 use watchword_core::login::attempt::{Acceptance, Reason, Verdict};
-use watchword_core::login::open_challenge::OpenChallenge;
+use watchword_core::login::challenge::open_challenge::OpenChallenge;
 use watchword_core::{Applied, Command, Refusal};
 
 use crate::Logins;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_core::login::attempt::{Reason, Verdict};
-use watchword_core::login::open_challenge::OpenChallenge;
+use watchword_core::login::challenge::open_challenge::OpenChallenge;
 use watchword_core::provider::Medium;
 
 use crate::out_of_band::application;

@@ -16,7 +16,7 @@ use watchword_core::command::{ChallengeReport, ContactFailure};
 use watchword_core::factor::DIGITS_MIN;
 use watchword_core::id::{ChallengeId, DeviceId};
 use watchword_core::login::attempt::Asker;
-use watchword_core::login::open_challenge::{ChallengeMethod, OpenChallenge};
+use watchword_core::login::challenge::open_challenge::{ChallengeMethod, OpenChallenge};
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;

@@ -34,7 +34,9 @@ use watchword_core::history::event::BY_TEST;
 use watchword_core::id::{ChallengeId, UserId};
 use watchword_core::login::attempt::{Asker, Reason, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::login::open_challenge::{ChallengeMethod, LoginMark, OpenChallenge, SmsDigest};
+use watchword_core::login::challenge::open_challenge::{
+    ChallengeMethod, LoginMark, OpenChallenge, SmsDigest,
+};
 use watchword_core::mutant::Mutant;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;

@@ -17,7 +17,9 @@ use watchword_cluster::ProposeError;
 use watchword_core::command::{AnswerChallenge, ChallengeReport, ContactFailure};
 use watchword_core::factor::DIGITS_MIN;
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
-use watchword_core::login::open_challenge::{Approval, ChallengeMethod, OpenChallenge, SmsDigest};
+use watchword_core::login::challenge::open_challenge::{
+    Approval, ChallengeMethod, OpenChallenge, SmsDigest,
+};
 use watchword_core::provider::Medium;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;

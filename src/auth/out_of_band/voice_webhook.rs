@@ -7,7 +7,7 @@ use quick_xml::escape::escape;
 use watchword_base::compiled_here;
 use watchword_core::command::ContactFailure;
 use watchword_core::id::{ChallengeId, DeviceId};
-use watchword_core::login::open_challenge;
+use watchword_core::login::challenge::open_challenge;
 use watchword_core::provider::Medium;
 use watchword_core::recording::Prompt;
 use watchword_core::settings::Settings;

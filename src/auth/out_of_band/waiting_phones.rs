@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::watch;
 use tokio::task::AbortHandle;
 use watchword_core::id::UserId;
-use watchword_core::login::open_challenge::OpenChallenges;
+use watchword_core::login::challenge::open_challenge::OpenChallenges;
 use watchword_core::state::State;
 
 use crate::alone::Decider;

@@ -13,7 +13,7 @@ use watchword_core::factor::Passcode;
 use watchword_core::factor::recovery::RecoveryCode;
 use watchword_core::id::{DeviceId, UserId};
 use watchword_core::login::attempt::Asker;
-use watchword_core::login::open_challenge::LoginMark;
+use watchword_core::login::challenge::open_challenge::LoginMark;
 use watchword_core::mutant::Mutant;
 use watchword_core::user::device::Device;
 use watchword_keys::{KeyError, Keyring};

@@ -6,7 +6,7 @@ use watchword_core::format::codec;
 use watchword_core::id::{ClientId, RequestId};
 use watchword_core::login::attempt::{Reason, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::login::open_challenge::OpenChallenge;
+use watchword_core::login::challenge::open_challenge::OpenChallenge;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_keys::{KeyError, Keyring, Owner};

@@ -22,7 +22,7 @@ use watchword_core::command::Finding;
 use watchword_core::id::{ClientId, RequestId};
 use watchword_core::login::attempt::{Asker, Reason};
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::login::open_challenge::OpenChallenge;
+use watchword_core::login::challenge::open_challenge::OpenChallenge;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use zeroize::Zeroizing;

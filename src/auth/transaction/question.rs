@@ -4,7 +4,7 @@ use smol_str::SmolStr;
 use watchword_base::clock;
 use watchword_core::id::RequestId;
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::login::open_challenge::{ChallengeMethod, OpenChallenge};
+use watchword_core::login::challenge::open_challenge::{ChallengeMethod, OpenChallenge};
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
 

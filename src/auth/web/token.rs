@@ -17,7 +17,7 @@ use watchword_core::command::{
     EndClientSession, EnterClient, NewClientSession, RedeemLogin, RefreshTokens,
 };
 use watchword_core::id::{AccessId, ClientId, RequestId};
-use watchword_core::login::redemption::Redemption;
+use watchword_core::login::memory::redemption::Redemption;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::web::{ClientSession, Tokens};

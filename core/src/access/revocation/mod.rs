@@ -33,9 +33,9 @@ use crate::command::{
 };
 use crate::id::{AccessId, ClientId, UserId};
 use crate::login::attempt::Verdict;
-use crate::login::burst::BurstAnswers;
-use crate::login::remembered::RecentLogins;
-use crate::login::remembered_browser::RememberedBrowsers;
+use crate::login::challenge::burst::BurstAnswers;
+use crate::login::memory::remembered::RecentLogins;
+use crate::login::memory::remembered_browser::RememberedBrowsers;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;

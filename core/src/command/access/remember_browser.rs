@@ -1,4 +1,4 @@
-//! Remembers a browser: see [`crate::login::remembered_browser`].
+//! Remembers a browser: see [`crate::login::memory::remembered_browser`].
 
 use super::open_session::accepted;
 use crate::access::Holder;
@@ -7,7 +7,7 @@ use crate::command::audit::{Audited, Subject, Target};
 use crate::command::{Apply, Moment, Refusal};
 use crate::id::{AccessId, BrowserId, UserId};
 use crate::login::attempt::Asker;
-use crate::login::remembered_browser::{BrowserDigest, RememberedBrowser};
+use crate::login::memory::remembered_browser::{BrowserDigest, RememberedBrowser};
 use crate::state::State;
 use crate::user::self_service::SelfService;
 

@@ -14,8 +14,8 @@ use crate::limits::{
     ALLOWED_GROUPS_MAX, CAMPAIGN_MS_MAX, CAMPAIGN_REMINDER_DAYS_MAX, CAMPAIGNS_MAX,
     LONG_TEXT_BYTES_MAX,
 };
+use crate::login::access::policy::needs_second;
 use crate::login::attempt::Asker;
-use crate::login::policy::needs_second;
 use crate::state::State;
 
 /// Adds a campaign, or replaces the one with this id.

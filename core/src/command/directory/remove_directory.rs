@@ -5,7 +5,7 @@ use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject, Target};
 use crate::command::{Apply, Moment, RecordDigest, RecordVersion, Refusal};
 use crate::id::DirectoryId;
-use crate::login::old_server::FormerNames;
+use crate::login::access::old_server::FormerNames;
 use crate::state::State;
 
 /// Removes a directory.

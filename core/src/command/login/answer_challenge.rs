@@ -9,7 +9,9 @@ use crate::command::{Applied, Apply, Moment, OpenedChallenge, Refusal};
 use crate::id::{ChallengeId, DeviceId};
 use crate::limits::{CHALLENGE_MS_MAX, DECISION_MS};
 use crate::login::attempt::Reason;
-use crate::login::open_challenge::{Approval, ChallengeMethod, OpenChallenge, SmsDigest};
+use crate::login::challenge::open_challenge::{
+    Approval, ChallengeMethod, OpenChallenge, SmsDigest,
+};
 use crate::state::State;
 
 /// Decides a login that waits.

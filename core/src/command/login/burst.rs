@@ -1,4 +1,4 @@
-//! Lets the binds of a [burst](crate::login::burst) share one answer of their user.
+//! Lets the binds of a [burst](crate::login::challenge::burst) share one answer of their user.
 
 use std::mem::discriminant;
 use std::sync::Arc;
@@ -10,8 +10,8 @@ use crate::command::{
 use crate::id::{ClientId, UserId};
 use crate::limits::BURST_BINDS_MAX;
 use crate::login::attempt::{Asker, Reason, Verdict};
-use crate::login::burst::{BurstAnswer, Follower};
-use crate::login::open_challenge::OpenChallenge;
+use crate::login::challenge::burst::{BurstAnswer, Follower};
+use crate::login::challenge::open_challenge::OpenChallenge;
 use crate::state::State;
 
 /// The burst that a bind may be part of.

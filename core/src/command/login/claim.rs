@@ -13,14 +13,14 @@ use crate::factor::recovery::RecoveryDigest;
 use crate::gateway::SessionDescription;
 use crate::id::{AccessId, DeviceId, DirectoryId, RequestId, UserId};
 use crate::login::access::Origin;
-use crate::login::admission::Entrance;
 use crate::login::attempt::{Asker, Exemption, Reason};
 use crate::login::browser::Browser;
 use crate::login::challenge::ChallengeRef;
-use crate::login::denied_input::InputMark;
+use crate::login::challenge::open_challenge::SmsDigest;
 use crate::login::lockout::PasswordMark;
-use crate::login::open_challenge::SmsDigest;
-use crate::login::remembered_browser::BrowserDigest;
+use crate::login::lockout::admission::Entrance;
+use crate::login::lockout::denied_input::InputMark;
+use crate::login::memory::remembered_browser::BrowserDigest;
 use crate::node::NodeId;
 use crate::user::activation::CodeDigest;
 
@@ -48,7 +48,7 @@ pub struct LoginClaim {
     pub challenge: Option<ChallengeRef>,
     /// What the node found.
     pub finding: Finding,
-    /// A directory's reply that goes to the client with the verdict; see [`crate::login::held_reply`].
+    /// A directory's reply that goes to the client with the verdict; see [`crate::login::challenge::held_reply`].
     pub reply: Option<Arc<[u8]>>,
     /// The refusals that the node does not pass on.
     pub follow_up: FollowUp,
@@ -296,7 +296,7 @@ pub enum Proof {
         /// Digest of the pass.
         digest: RecoveryDigest,
     },
-    /// The client's [old server](crate::login::old_server) has accepted the login.
+    /// The client's [old server](crate::login::access::old_server) has accepted the login.
     OldServer {
         /// Its directory.
         directory: DirectoryId,

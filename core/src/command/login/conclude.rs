@@ -3,8 +3,8 @@
 use super::verdict::{conclude, conclude_after};
 use crate::command::{Applied, Apply, Command, Decision, LoginClaim, Moment, Refusal};
 use crate::login::attempt::Verdict;
-use crate::login::open_challenge::LoginMark;
-use crate::login::recent_accepts::AcceptedLogin;
+use crate::login::challenge::open_challenge::LoginMark;
+use crate::login::memory::recent_accepts::AcceptedLogin;
 use crate::state::State;
 
 /// Decides an attempt.

@@ -8,7 +8,7 @@ use crate::command::{Finding, FirstProof, LoginClaim, Moment, Proof};
 use crate::id::UserId;
 use crate::login::attempt::{Acceptance, Reason, Verdict};
 use crate::login::challenge::ChallengeRef;
-use crate::login::unfinished::{LoginProgress, PasswordDue};
+use crate::login::challenge::unfinished::{LoginProgress, PasswordDue};
 use crate::state::State;
 use crate::time::Timestamp;
 

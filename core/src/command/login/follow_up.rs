@@ -9,10 +9,10 @@ use super::verdict::store;
 use crate::command::{LoginClaim, Moment};
 use crate::id::RequestId;
 use crate::limits::CHALLENGE_MS_MAX;
-use crate::login::admission::Approach;
+use crate::login::access::policy;
 use crate::login::attempt::{Attempt, Reason, Verdict};
 use crate::login::challenge::ChallengeRef;
-use crate::login::policy;
+use crate::login::lockout::admission::Approach;
 use crate::state::State;
 use crate::time::Timestamp;
 

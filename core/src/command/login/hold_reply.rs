@@ -2,7 +2,7 @@
 
 use crate::command::{Apply, Moment, Refusal};
 use crate::limits::{CHALLENGE_MS_MAX, HELD_REPLY_BYTES_MAX};
-use crate::login::held_reply::HeldReply;
+use crate::login::challenge::held_reply::HeldReply;
 use crate::state::State;
 
 /// Holds a directory's reply until the challenge is answered.

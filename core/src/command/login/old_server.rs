@@ -1,4 +1,4 @@
-//! Checks a login that the client's [old server](crate::login::old_server) has accepted.
+//! Checks a login that the client's [old server](crate::login::access::old_server) has accepted.
 
 use super::verdict::Stale;
 use crate::client::{ClientPolicy, FirstFactor};

@@ -1,10 +1,10 @@
-//! Uses up an accepted login: see [`crate::login::redemption`].
+//! Uses up an accepted login: see [`crate::login::memory::redemption`].
 
 use crate::command::{Apply, Moment, Refusal, level_four};
 use crate::id::{ClientId, UserId};
 use crate::limits::REDEEM_MS;
 use crate::login::attempt::{Asker, Attempt};
-use crate::login::redemption::Redemption;
+use crate::login::memory::redemption::Redemption;
 use crate::mutant::Mutant;
 use crate::node::FOUNDER;
 use crate::state::State;

@@ -12,7 +12,7 @@ use crate::command::{LoginClaim, Moment, Proof, Typed};
 use crate::factor::Factor;
 use crate::id::DeviceId;
 use crate::login::attempt::{Acceptance, Asker, Exemption, Reason, Verdict};
-use crate::login::open_challenge::{ChallengeMethod, SmsDigest};
+use crate::login::challenge::open_challenge::{ChallengeMethod, SmsDigest};
 use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::device::{Contact, Device, Oath};

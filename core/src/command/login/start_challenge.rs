@@ -21,8 +21,8 @@ use crate::limits::{
 };
 use crate::login::attempt::{PastDecision, Reason};
 use crate::login::challenge::ChallengeRef;
-use crate::login::open_challenge::{ChallengeMethod, LoginMark, OpenChallenge};
-use crate::login::unfinished::{EarlierSms, LoginProgress, UnfinishedLogin, texts_of};
+use crate::login::challenge::open_challenge::{ChallengeMethod, LoginMark, OpenChallenge};
+use crate::login::challenge::unfinished::{EarlierSms, LoginProgress, UnfinishedLogin, texts_of};
 use crate::state::State;
 use crate::time::Timestamp;
 

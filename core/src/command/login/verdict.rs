@@ -15,9 +15,9 @@ use crate::history::record::Record;
 use crate::limits::CHALLENGE_MS_MAX;
 use crate::login::attempt::{Acceptance, Attempt, PastDecision, Reason, Verdict};
 use crate::login::challenge::ChallengeRef;
-use crate::login::open_challenge::OpenChallenge;
-use crate::login::recent_accepts::AcceptedLogin;
-use crate::login::unfinished::{LoginProgress, UnfinishedLogin, texts_of};
+use crate::login::challenge::open_challenge::OpenChallenge;
+use crate::login::challenge::unfinished::{LoginProgress, UnfinishedLogin, texts_of};
+use crate::login::memory::recent_accepts::AcceptedLogin;
 use crate::mutant::Mutant;
 use crate::state::State;
 

@@ -4,7 +4,7 @@ use crate::alone::{Guess, JournalItem};
 use crate::command::{Finding, LoginClaim, Moment, Typed};
 use crate::id::UserId;
 use crate::login::attempt::Reason;
-use crate::login::guess_budget::ANSWER_COST;
+use crate::login::lockout::guess_budget::ANSWER_COST;
 use crate::state::State;
 
 /// Counts a failed second factor towards its lock.

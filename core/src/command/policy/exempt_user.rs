@@ -10,8 +10,8 @@ use crate::command::refusal::{check_count, check_text};
 use crate::command::{Apply, Countable, Moment, Refusal, Text};
 use crate::id::UserId;
 use crate::limits::USER_EXEMPTIONS_MAX;
+use crate::login::access::policy::needs_second;
 use crate::login::attempt::Asker;
-use crate::login::policy::needs_second;
 use crate::state::State;
 
 /// Lets a user in with the first factor alone, at a client or under a shared policy. The user must still be

@@ -10,7 +10,7 @@ use crate::command::{Apply, Moment, Refusal, Text};
 use crate::id::UserId;
 use crate::state::State;
 
-/// Refills the [guess budget](crate::login::guess_budget) of a user whose password is no longer known to others.
+/// Refills the [guess budget](crate::login::lockout::guess_budget) of a user whose password is no longer known to others.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResetGuesses {
     /// The user.

@@ -8,7 +8,7 @@ use crate::command::login::check::shown_before;
 use crate::command::{Applied, Apply, ChallengeReport, Moment, NewPin, Refusal};
 use crate::id::{ChallengeId, DeviceId, UserId};
 use crate::login::challenge::ChallengeRef;
-use crate::login::open_challenge::Approval;
+use crate::login::challenge::open_challenge::Approval;
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::user::Pin;

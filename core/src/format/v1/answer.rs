@@ -6,7 +6,7 @@ use crate::command::{Applied, Countable, Decision, OpenedChallenge, Refusal, Tex
 use crate::format::layout::layouts;
 use crate::id::ChallengeId;
 use crate::login::attempt::Verdict;
-use crate::login::open_challenge::ChallengeMethod;
+use crate::login::challenge::open_challenge::ChallengeMethod;
 use crate::node::NodeId;
 use crate::settings::SettingError;
 use crate::time::Timestamp;

@@ -16,8 +16,8 @@ use crate::command::{
 };
 use crate::format::layout::layouts;
 use crate::id::{ChallengeId, ClientId, DeviceId, DirectoryId, ProviderId, TokenId, UserId};
-use crate::login::held_reply::HeldReply;
-use crate::login::open_challenge::{ChallengeMethod, LoginMark};
+use crate::login::challenge::held_reply::HeldReply;
+use crate::login::challenge::open_challenge::{ChallengeMethod, LoginMark};
 use crate::node::{Authority, NodeId, VotePolicy};
 use crate::recording::{PromptKey, Recording};
 use crate::sealed::{KeyId, Sealed};

@@ -10,11 +10,11 @@ use crate::format::layout::layouts;
 use crate::id::{ChallengeId, ClientId, DeviceId, DirectoryId, RequestId, UserId};
 use crate::login::attempt::{Acceptance, Asker, Attempt, Exemption, Reason, Verdict};
 use crate::login::challenge::ChallengeRef;
-use crate::login::held_reply::HeldReply;
-use crate::login::open_challenge::{
+use crate::login::challenge::held_reply::HeldReply;
+use crate::login::challenge::open_challenge::{
     Approval, ChallengeMethod, LoginMark, OpenChallenge, SmsDigest,
 };
-use crate::login::remembered::{LoginKey, RecentLogin};
+use crate::login::memory::remembered::{LoginKey, RecentLogin};
 use crate::time::Timestamp;
 
 layouts! { V1:

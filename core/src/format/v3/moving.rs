@@ -4,7 +4,7 @@ use crate::client::AddressAttribute;
 use crate::client::reply_rule::AttributeId;
 use crate::format::layout::layouts;
 use crate::id::DirectoryId;
-use crate::login::old_server::OldServer;
+use crate::login::access::old_server::OldServer;
 use crate::time::Timestamp;
 
 layouts! { V3:

@@ -4,7 +4,7 @@ use crate::command::{ChangePassword, FirstProof, LoginClaim, NewPassword, Proof,
 use crate::format::layout::layouts;
 use crate::id::UserId;
 use crate::login::attempt::Acceptance;
-use crate::login::unfinished::PasswordDue;
+use crate::login::challenge::unfinished::PasswordDue;
 
 layouts! { V3:
     struct PasswordDue {

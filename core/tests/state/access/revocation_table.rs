@@ -9,7 +9,7 @@ use watchword_core::command::{
     PutClient, RedeemLogin, RevokeDevice,
 };
 use watchword_core::factor::Factor;
-use watchword_core::login::redemption::Redemption;
+use watchword_core::login::memory::redemption::Redemption;
 use watchword_core::sealed::Sealed;
 use watchword_core::{Applied, Command, State};
 

@@ -6,7 +6,7 @@ use watchword_core::command::{
 };
 use watchword_core::id::ChallengeId;
 use watchword_core::login::attempt::Exemption;
-use watchword_core::login::open_challenge::Approval;
+use watchword_core::login::challenge::open_challenge::Approval;
 use watchword_core::user::device::Contact;
 
 use super::*;
@@ -119,7 +119,8 @@ fn a_deputy_locks_after_five_guesses_or_after_fewer_if_the_cluster_would() {
                 assert_eq!(decide(&mut fork, Finding::Failed(wrong)), refused(wrong));
             }
             let alice = fork.state.user(user_id(1)).expect("alice");
-            let lock = watchword_core::login::policy::admit(alice, fork.state.time(), false).err();
+            let lock =
+                watchword_core::login::access::policy::admit(alice, fork.state.time(), false).err();
             assert_eq!(lock, (limit != "0").then_some(locked), "{key} = {limit}");
             // This client checks the password itself.
             let expected =

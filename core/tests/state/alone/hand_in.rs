@@ -6,7 +6,7 @@ use watchword_core::command::{
 };
 use watchword_core::history::record::Record;
 use watchword_core::login::attempt::Attempt;
-use watchword_core::login::redemption::Redemption;
+use watchword_core::login::memory::redemption::Redemption;
 use watchword_core::user::name::UserName;
 
 use super::fork::{answer, ask};

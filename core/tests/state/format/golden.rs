@@ -41,7 +41,7 @@ use watchword_core::id::{ChallengeId, EnrolmentId, ProviderId};
 use watchword_core::language::Language;
 use watchword_core::limits::ENTRY_BYTES_MAX;
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
-use watchword_core::login::open_challenge::{Approval, ChallengeMethod};
+use watchword_core::login::challenge::open_challenge::{Approval, ChallengeMethod};
 use watchword_core::provider::{Body, Gateway};
 use watchword_core::recording::{Prompt, PromptKey, Recording};
 use watchword_core::sealed::Sealed;

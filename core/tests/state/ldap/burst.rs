@@ -7,9 +7,9 @@ use watchword_core::command::{
 };
 use watchword_core::id::{ChallengeId, DeviceId};
 use watchword_core::limits::BURST_BINDS_MAX;
+use watchword_core::login::access::gap::Cover;
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
-use watchword_core::login::gap::Cover;
-use watchword_core::login::open_challenge::Approval;
+use watchword_core::login::challenge::open_challenge::Approval;
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
 use watchword_core::user::name::UserName;

@@ -11,7 +11,7 @@ use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::id::{ChallengeId, DeviceId};
 use watchword_core::login::attempt::{Acceptance, Asker, PastDecision, Reason, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::login::open_challenge::{Approval, ChallengeMethod};
+use watchword_core::login::challenge::open_challenge::{Approval, ChallengeMethod};
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::{Contact, PublicKey};

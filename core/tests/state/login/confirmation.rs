@@ -8,7 +8,7 @@ use watchword_core::command::{
 };
 use watchword_core::id::ChallengeId;
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
-use watchword_core::login::open_challenge::Approval;
+use watchword_core::login::challenge::open_challenge::Approval;
 use watchword_core::{Applied, Command, Refusal, State};
 
 use crate::common::*;

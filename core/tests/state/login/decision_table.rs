@@ -20,7 +20,7 @@ use watchword_core::factor::Factor;
 use watchword_core::id::ChallengeId;
 use watchword_core::login::attempt::{Asker, Exemption, Reason, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::login::open_challenge::ChallengeMethod;
+use watchword_core::login::challenge::open_challenge::ChallengeMethod;
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::Contact;

@@ -19,8 +19,8 @@ use watchword_core::command::{
 };
 use watchword_core::factor::Factor;
 use watchword_core::id::ClientId;
+use watchword_core::login::access::gap::{Cover, Exception, Gap, GapLine};
 use watchword_core::login::attempt::{Acceptance, Asker, Attempt, Exemption, Verdict};
-use watchword_core::login::gap::{Cover, Exception, Gap, GapLine};
 use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::user::name::UserName;
 use watchword_core::{Applied, Command, Entry, State};

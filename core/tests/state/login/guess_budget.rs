@@ -6,7 +6,7 @@ use watchword_core::command::{
 };
 use watchword_core::factor::Passcode;
 use watchword_core::login::attempt::{Asker, Reason, Verdict};
-use watchword_core::login::denied_input::DENIED_INPUTS_MAX;
+use watchword_core::login::lockout::denied_input::DENIED_INPUTS_MAX;
 use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::user::device::Oath;
 use watchword_core::{Applied, Entry};

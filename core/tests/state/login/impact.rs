@@ -17,9 +17,9 @@ use watchword_core::command::{
 };
 use watchword_core::factor::Factor;
 use watchword_core::id::PolicyId;
+use watchword_core::login::access::impact::{Effect, PastLogin};
+use watchword_core::login::access::password_source::Accounts;
 use watchword_core::login::attempt::{Asker, Exemption, Verdict};
-use watchword_core::login::impact::{Effect, PastLogin};
-use watchword_core::login::password_source::Accounts;
 use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::user::device::Contact;
 use watchword_core::{Applied, Command, Entry};

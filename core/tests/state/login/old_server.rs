@@ -9,8 +9,8 @@ use watchword_core::command::{
     Recover, RemoveClient, RemoveDirectory, RevokeDevice, UserChange,
 };
 use watchword_core::id::ClientId;
+use watchword_core::login::access::old_server::OldServer;
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
-use watchword_core::login::old_server::OldServer;
 use watchword_core::time::Timestamp;
 use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;

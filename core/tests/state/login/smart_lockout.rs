@@ -9,9 +9,9 @@ use watchword_core::command::{
 };
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::login::access::{Origin, Situation};
-use watchword_core::login::admission::Entrance;
 use watchword_core::login::attempt::{Asker, Reason, Verdict};
-use watchword_core::login::habits::FAMILIAR_ORIGINS_MAX;
+use watchword_core::login::lockout::admission::Entrance;
+use watchword_core::login::memory::habits::FAMILIAR_ORIGINS_MAX;
 use watchword_core::settings::Value;
 use watchword_core::time::{DAY_MS, Timestamp};
 

@@ -5,8 +5,8 @@ use watchword_core::State;
 use watchword_core::access::permission::Permission;
 use watchword_core::command::{CorrectTime, RemoveClient};
 use watchword_core::limits::{LEAVER_WINDOW_MS, SWEPT_MAX};
+use watchword_core::login::access::policy::exempts;
 use watchword_core::login::attempt::Exemption;
-use watchword_core::login::policy::exempts;
 
 use super::*;
 use crate::access::revocation::{bypass, edit, grant};

@@ -3,8 +3,8 @@
 use watchword_core::client::CONSOLE;
 use watchword_core::command::{AddDevice, RemoveApp};
 use watchword_core::format::FEATURE_LEVEL;
+use watchword_core::login::access::policy::exempts;
 use watchword_core::login::attempt::Exemption;
-use watchword_core::login::policy::exempts;
 use watchword_core::user::notice::NoticeKind;
 use watchword_core::{Applied, Command, Refusal};
 

@@ -5,7 +5,7 @@ use watchword_core::command::{
     NewClientSession, NewPassword, Recover, RedeemLogin, RefreshTokens, RemoveClient, RevokeDevice,
 };
 use watchword_core::limits::REDEEM_MS;
-use watchword_core::login::redemption::Redemption;
+use watchword_core::login::memory::redemption::Redemption;
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
 use watchword_core::user::name::UserName;

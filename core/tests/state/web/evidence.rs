@@ -9,8 +9,8 @@ use watchword_core::command::{
     CorrectTime, EditClient, EndLapsedGrants, ExemptUser, GrantBypass, IssueAccessPass,
     RefreshTokens, RevokeAccessPass,
 };
+use watchword_core::login::access::gap::Gap;
 use watchword_core::login::attempt::Exemption;
-use watchword_core::login::gap::Gap;
 use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::web::Tokens;
 

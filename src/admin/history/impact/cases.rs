@@ -11,8 +11,8 @@ use smol_str::SmolStr;
 use watchword_api::{ReasonCode, SignInStage};
 use watchword_core::format::LoginPreview;
 use watchword_core::id::{ClientId, DeviceId, UserId};
+use watchword_core::login::access::front::Front;
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
-use watchword_core::login::front::Front;
 use watchword_core::time::Timestamp;
 
 use crate::access::owner::Transition;

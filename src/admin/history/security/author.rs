@@ -11,7 +11,7 @@ use watchword_core::access::permission::Permission;
 use watchword_core::campaign::Goal;
 use watchword_core::client::LookupAccount;
 use watchword_core::history::record::{Event, FieldChange, Record};
-use watchword_core::login::gap::{Exception, Gap};
+use watchword_core::login::access::gap::{Exception, Gap};
 
 use super::Check;
 use super::line::Line;

@@ -5,7 +5,7 @@ use watchword_base::clock::{self, rfc3339};
 use watchword_core::access::permission::Permission;
 use watchword_core::client::{Client, ExemptionScope, PORTAL};
 use watchword_core::id::{ClientId, PolicyId};
-use watchword_core::login::gap::{Cover, Exception, Gap, GapLine};
+use watchword_core::login::access::gap::{Cover, Exception, Gap, GapLine};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 

@@ -14,7 +14,7 @@ use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::UserScope;
 use watchword_core::command::Checkpoint;
-use watchword_core::login::gap::Cover;
+use watchword_core::login::access::gap::Cover;
 use watchword_core::node::FOUNDER;
 use watchword_core::state::State;
 use watchword_core::time::{DAY_MS, Timestamp};

@@ -16,12 +16,12 @@ use watchword_core::client::{
 };
 use watchword_core::factor::Factor;
 use watchword_core::id::{ClientId, UserId};
+use watchword_core::login::access::gap::{Exception, Gap};
+use watchword_core::login::access::outlook::Outlook;
+use watchword_core::login::access::password_source::Accounts;
 use watchword_core::login::access::{Origin, Situation};
-use watchword_core::login::admission::Entrance;
 use watchword_core::login::attempt::{Asker, Verdict};
-use watchword_core::login::gap::{Exception, Gap};
-use watchword_core::login::outlook::Outlook;
-use watchword_core::login::password_source::Accounts;
+use watchword_core::login::lockout::admission::Entrance;
 use watchword_core::settings::{Setting, Value};
 use watchword_core::state::State;
 use watchword_core::time::DAY_MS;

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use watchword_api::SECURITY_CHECK_DAYS;
 use watchword_core::history::record::Record;
 use watchword_core::limits::DECISION_MS;
-use watchword_core::login::gap::Cover;
+use watchword_core::login::access::gap::Cover;
 use watchword_core::state::State;
 use watchword_core::time::{DAY_MS, Timestamp};
 
@@ -72,8 +72,8 @@ impl GapCounts {
 #[cfg(test)]
 mod tests {
     use watchword_core::client::PORTAL;
+    use watchword_core::login::access::gap::Gap;
     use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
-    use watchword_core::login::gap::Gap;
 
     use super::*;
     use crate::history::statistics::tests::login;

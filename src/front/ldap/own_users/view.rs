@@ -14,8 +14,8 @@ use watchword_core::State;
 use watchword_core::client::Client;
 use watchword_core::group::{Group, GroupEntry};
 use watchword_core::id::{GroupId, UserId};
+use watchword_core::login::access::policy;
 use watchword_core::login::attempt::Reason;
-use watchword_core::login::policy;
 use watchword_core::time::Timestamp;
 use watchword_core::user::UserEntry;
 

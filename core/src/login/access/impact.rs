@@ -7,10 +7,10 @@
 use crate::client::ClientPolicy;
 use crate::factor::Factor;
 use crate::id::{ClientId, UserId};
+use crate::login::access::outlook::{Choices, Doubt, Outlook};
+use crate::login::access::password_source::Accounts;
 use crate::login::access::{Origin, Situation};
-use crate::login::admission::Entrance;
-use crate::login::outlook::{Choices, Doubt, Outlook};
-use crate::login::password_source::Accounts;
+use crate::login::lockout::admission::Entrance;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;

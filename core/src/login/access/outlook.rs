@@ -6,16 +6,16 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::access::{Access, Denial, Origin, Situation, Waiver};
-use super::admission::Entrance;
-use super::attempt::Reason;
 use super::front::{Front, Input};
 use super::password_source::{Accounts, PasswordObstacle, Presence};
 use super::policy;
 use super::usable_method::Obstacle;
+use super::{Access, Denial, Origin, Situation, Waiver};
 use crate::client::{SecondFactor, Source};
 use crate::factor::Factor;
 use crate::id::DirectoryId;
+use crate::login::attempt::Reason;
+use crate::login::lockout::admission::Entrance;
 use crate::user::device::Device;
 
 /// How a login would go for a user who knows the password and has all of their devices.

@@ -3,7 +3,7 @@
 //! Many applications bind more than once for a login. A bind that comes while the user is being
 //! asked follows the open challenge. If the client has a window, a bind within it finds the answer
 //! here. Each has shown the password itself, and is checked and recorded by itself. A bind with a
-//! typed passcode never takes part: if its client allows, it is [a retry](super::recent_accepts).
+//! typed passcode never takes part: if its client allows, it is [a retry](crate::login::memory::recent_accepts).
 
 use smol_str::SmolStr;
 

@@ -15,6 +15,13 @@
 //! When half of the wrong passwords that lock have come from unfamiliar origins, the user is *closed* to
 //! those until the count starts again. So a stranger cannot lock the user out.
 
+pub mod admission;
+pub mod denied_input;
+pub mod guess_budget;
+pub(crate) mod recent_guesses;
+pub mod restriction;
+pub(crate) mod stored_passcode;
+
 use crate::sparse::SharedDefault;
 use crate::time::Timestamp;
 use crate::time_correction::Shift;

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use super::access::Origin;
-use super::attempt::{Asker, Reason};
-use super::policy;
 use crate::client::{CONSOLE, ClientPolicy, FirstFactor, LookupAccount, PORTAL};
 use crate::id::UserId;
+use crate::login::access::Origin;
+use crate::login::access::policy;
+use crate::login::attempt::{Asker, Reason};
 use crate::mutant::Mutant;
 use crate::state::State;
 use crate::time::Timestamp;

@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 use crate::command::{FirstProof, LoginClaim};
 use crate::id::{ChallengeId, DeviceId, RequestId, UserId};
-use crate::login::burst::Follower;
+use crate::login::challenge::burst::Follower;
 use crate::persistent_map::{OrdMap, changes};
 use crate::time::Timestamp;
 

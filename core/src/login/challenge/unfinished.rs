@@ -13,7 +13,7 @@ use crate::command::{FirstProof, Proof};
 use crate::id::{ChallengeId, DeviceId, UserId};
 use crate::limits::CHALLENGES_MAX;
 use crate::login::attempt::{Acceptance, Attempts, Reason};
-use crate::login::open_challenge::SmsDigest;
+use crate::login::challenge::open_challenge::SmsDigest;
 use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 

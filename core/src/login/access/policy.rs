@@ -1,10 +1,10 @@
-//! Single requirements for a user at a client. [`super::access`] puts them in order.
+//! Single requirements for a user at a client. [`super`] puts them in order.
 
 use crate::client::{CONSOLE, ClientPolicy, Exemptions, FirstFactor, PORTAL, Source, WebProtocol};
 use crate::command::FirstProof;
 use crate::id::{ClientId, UserId};
-use crate::login::admission::Approach;
 use crate::login::attempt::{Asker, Exemption, Reason};
+use crate::login::lockout::admission::Approach;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
@@ -21,7 +21,7 @@ pub fn admit(user: &User, now: Timestamp, exempts_disabled: bool) -> Result<(), 
 }
 
 /// The same without the locks.
-pub(super) fn check_account(
+pub(crate) fn check_account(
     user: &User,
     now: Timestamp,
     exempts_disabled: bool,
@@ -35,7 +35,7 @@ pub(super) fn check_account(
     check_block(user, now)
 }
 
-pub(super) fn check_block(user: &User, now: Timestamp) -> Result<(), Reason> {
+pub(crate) fn check_block(user: &User, now: Timestamp) -> Result<(), Reason> {
     if user.block_at(now).is_some() { Err(Reason::UserBlocked) } else { Ok(()) }
 }
 
@@ -51,7 +51,7 @@ fn check_locks(user: &User, now: Timestamp) -> Result<(), Reason> {
 
 /// The same for a request of `asker`. A help desk verifies its caller before it lifts a lock or a block,
 /// and that lets nobody in. But it must not give a locked user further guesses of a PIN or a passcode.
-pub(super) fn admit_for(
+pub(crate) fn admit_for(
     asker: Asker,
     user: &User,
     now: Timestamp,

@@ -3,13 +3,13 @@
 
 use smol_str::SmolStr;
 
-use super::access::{Access, Origin, Situation, Waiver};
-use super::attempt::{Acceptance, Asker, Exemption, Verdict};
 use super::policy;
 use super::requirement::Requirement;
+use super::{Access, Origin, Situation, Waiver};
 use crate::client::{PORTAL, SecondFactor};
 use crate::factor::Factor;
 use crate::id::{ClientId, UserId};
+use crate::login::attempt::{Acceptance, Asker, Exemption, Verdict};
 use crate::mutant::Mutant;
 use crate::state::State;
 use crate::time::Timestamp;

@@ -9,16 +9,16 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 
-use super::access::{Access, Origin, Situation, Waiver};
-use super::admission::Entrance;
-use super::attempt::{Acceptance, Asker, Attempt, Exemption, Verdict};
 use super::policy;
+use super::{Access, Origin, Situation, Waiver};
 use crate::access::role::UserScope;
 use crate::client::{
     Client, ClientPolicy, ExemptionScope, Exemptions, Expiring, FOR_EVER, LookupAccount, PORTAL,
     SecondFactor, built_in, network_of,
 };
 use crate::id::{ClientId, UserId};
+use crate::login::attempt::{Acceptance, Asker, Attempt, Exemption, Verdict};
+use crate::login::lockout::admission::Entrance;
 use crate::persistent_map::changes;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -67,7 +67,7 @@ pub enum Exception {
     Browser,
     /// Its [old server](super::old_server) decides, and nobody here knows what that has checked.
     OldServer,
-    /// Further binds share one approval: see [`super::burst`].
+    /// Further binds share one approval: see [`crate::login::challenge::burst`].
     Burst,
 }
 

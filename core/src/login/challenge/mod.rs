@@ -3,6 +3,12 @@
 //! Asking needs no log entry: the question travels in a sealed token that expires and that any node
 //! can open. The log records that a challenge was answered, so that nobody can answer it again.
 
+pub mod burst;
+pub mod held_reply;
+pub mod open_challenge;
+pub(crate) mod sms_dedup;
+pub mod unfinished;
+
 use crate::id::{ChallengeId, RequestId};
 use crate::limits::{CHALLENGE_MS_MAX, CHALLENGES_MAX};
 use crate::login::attempt::Attempt;

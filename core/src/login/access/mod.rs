@@ -1,19 +1,29 @@
 //! Who may use a client, and with what: [`Situation::decide`] is the one function that says it.
 //!
 //! The node that handles a request calls it, to know what to ask for. `apply` checks the node's claim with
-//! the same parts. Each later use of a grant calls it with the grant's [evidence](super::evidence).
-//! Administrators call it for the [outlook](super::outlook) of a sign-in, and the [impact](super::impact) of a change.
+//! the same parts. Each later use of a grant calls it with the grant's [evidence](self::evidence).
+//! Administrators call it for the [outlook](self::outlook) of a sign-in, and the [impact](self::impact) of a change.
 //! It looks at no password or passcode, and changes nothing.
+
+pub mod evidence;
+pub mod front;
+pub mod gap;
+pub mod impact;
+pub mod old_server;
+pub mod outlook;
+pub mod password_source;
+pub mod policy;
+pub(crate) mod requirement;
+pub mod usable_method;
 
 use std::sync::Arc;
 
 use ipnet::IpNet;
 
-use super::admission::{Approach, Entrance};
+use self::evidence::Evidence;
 use super::attempt::{Asker, Exemption, Reason};
-use super::evidence::Evidence;
-use super::policy;
-use super::remembered_browser::BrowserDigest;
+use super::lockout::admission::{Approach, Entrance};
+use super::memory::remembered_browser::BrowserDigest;
 use crate::client::{ClientKind, ClientPolicy, ExemptionScope, SecondFactor, network_of};
 use crate::command::Proof;
 use crate::id::{ClientId, UserId};

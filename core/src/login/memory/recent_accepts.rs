@@ -8,7 +8,7 @@
 
 use crate::command::Proof;
 use crate::limits::{ACCEPTED_LOGINS_MAX, DECISION_MS};
-use crate::login::open_challenge::LoginMark;
+use crate::login::challenge::open_challenge::LoginMark;
 use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;

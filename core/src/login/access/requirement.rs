@@ -3,9 +3,9 @@
 //! Its [evidence](super::evidence) holds while the policy is no stricter than that. A sign-in becomes a grant
 //! only when it is redeemed, and the policy or the user's groups may have changed by then.
 
-use super::attempt::{Acceptance, Asker, Attempt, Verdict};
 use crate::client::{ClientKind, SecondFactor};
 use crate::limits::REDEEM_MS;
+use crate::login::attempt::{Acceptance, Asker, Attempt, Verdict};
 use crate::state::State;
 use crate::user::strength::PasskeyRule;
 

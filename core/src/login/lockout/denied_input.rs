@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 
-use super::attempt::Reason;
 use crate::id::UserId;
+use crate::login::attempt::Reason;
 use crate::mutant::Mutant;
 use crate::state::State;
 use crate::time::{DAY_MS, Timestamp};

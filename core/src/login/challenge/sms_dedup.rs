@@ -4,7 +4,7 @@
 //! another node. Such a copy must not count for a login that waits by then.
 
 use crate::limits::{SEEN_SMS_MAX, SEEN_SMS_MS};
-use crate::login::open_challenge::SmsDigest;
+use crate::login::challenge::open_challenge::SmsDigest;
 use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 

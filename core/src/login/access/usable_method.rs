@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use super::access::Situation;
-use super::attempt::Asker;
+use super::Situation;
 use super::front::Front;
 use crate::factor::Factor;
 use crate::id::CampaignId;
+use crate::login::attempt::Asker;
 use crate::time::Timestamp;
 use crate::user::device::Device;
 use crate::user::strength::Unfit;

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use super::access::Situation;
+use super::Situation;
 use super::front::Front;
 use crate::client::{FirstFactor, Source};
 use crate::directory::DirectoryKind;

@@ -1,6 +1,6 @@
 //! Limits how often anybody can guess a user's passcode, however long they try.
 //!
-//! A [lockout](super::lockout) only slows a guesser down. The budget ends: time does not refill it, and a
+//! A [lockout](super) only slows a guesser down. The budget ends: time does not refill it, and a
 //! sign-in takes back only a few mistakes that came just before it (`recent_guesses`).
 //! `docs/develop/decisions/defence.md` has the reasons.
 

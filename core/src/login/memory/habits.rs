@@ -63,7 +63,7 @@ impl State {
     }
 
     /// Whether the inactivity period that began `since` then is over at `now`.
-    pub(super) fn is_idle(&self, since: Timestamp, now: Timestamp) -> bool {
+    pub(crate) fn is_idle(&self, since: Timestamp, now: Timestamp) -> bool {
         // The latest sign-in may be a day later than the one that was noted.
         now.ms_since(since) >= (self.settings.inactive_days() + 1) * DAY_MS
     }
