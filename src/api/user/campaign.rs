@@ -411,9 +411,9 @@ impl CampaignView {
             }
         }
     }
+}
 
-    /// The share of its users who are done, rounded down. A campaign without users has none.
-    pub fn percent(&self) -> Option<u64> {
-        (self.done * 100).checked_div(self.done + self.remaining)
-    }
+/// The share of a campaign's users who are done, rounded down. Without users there is none.
+pub fn percent_done(done: u64, remaining: u64) -> Option<u64> {
+    (done * 100).checked_div(done + remaining)
 }

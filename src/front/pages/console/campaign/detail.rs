@@ -4,7 +4,7 @@ use axum::extract::Path;
 use watchword_api::{
     ApplicationLoss, CampaignProgress, CampaignState, CampaignView, EditCampaign, LETTERS_MAX,
     ListUsers, MemberFilter, PrintLetters, RemindCampaign, RemoveCampaign, ShowCampaign,
-    UserCampaign, UserFilter, UserView,
+    UserCampaign, UserFilter, UserView, percent_done,
 };
 use watchword_sign_in::PageResult;
 
@@ -83,7 +83,8 @@ fn counters(campaign: &CampaignView) -> Counters {
         to: users_page(campaign, filter, ""),
     };
     let total = figure(campaign.done + campaign.remaining);
-    let share = campaign.percent().map(|percent| format!("{percent} % of {total}"));
+    let share = percent_done(campaign.done, campaign.remaining);
+    let share = share.map(|percent| format!("{percent} % of {total}"));
     let letters = if campaign.without_email > LETTERS_MAX as u64 {
         format!("Each download has {LETTERS_MAX} letters")
     } else {

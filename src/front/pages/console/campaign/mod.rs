@@ -7,7 +7,7 @@ use axum::extract::Path;
 use axum::routing::{get, post};
 use watchword_api::{
     AddCampaign, CampaignState, CampaignView, EditCampaign, LetterRequest, ListCampaigns, NoFields,
-    PrintLetters, RemindCampaign, RemoveCampaign, ShowCampaign,
+    PrintLetters, RemindCampaign, RemoveCampaign, ShowCampaign, percent_done,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -117,7 +117,7 @@ fn state(campaign: &CampaignView) -> Cell {
 
 fn progress(done: u64, remaining: u64) -> Cell {
     let total = done + remaining;
-    match (done * 100).checked_div(total) {
+    match percent_done(done, remaining) {
         Some(percent) => {
             Cell::percent(percent).note(format!("{} of {}", figure(done), figure(total)))
         }

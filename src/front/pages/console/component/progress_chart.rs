@@ -1,7 +1,7 @@
 //! The share of users who are done, over time, as an area and as a table.
 
 use askama::Template;
-use watchword_api::CampaignProgress;
+use watchword_api::{CampaignProgress, percent_done};
 
 use super::chart::short_date;
 use super::{Cell, Table};
@@ -20,9 +20,7 @@ pub(crate) struct ProgressChart {
 impl ProgressChart {
     /// `None`: there are no days yet.
     pub(crate) fn new(days: &[CampaignProgress]) -> Option<Self> {
-        let percent = |day: &CampaignProgress| {
-            (day.done * 100).checked_div(day.done + day.remaining).unwrap_or(0)
-        };
+        let percent = |day: &CampaignProgress| percent_done(day.done, day.remaining).unwrap_or(0);
         let steps: String = days.iter().map(|day| format!("V{}h1", 100 - percent(day))).collect();
         let row = |day: &CampaignProgress| {
             vec![Cell::time(&day.label), Cell::number(day.done), Cell::number(day.remaining)]
