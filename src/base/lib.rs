@@ -15,6 +15,7 @@ pub mod error_chain;
 pub mod handshake_queue;
 pub mod heartbeat;
 pub mod host;
+pub mod invisible;
 pub mod json_limit;
 pub mod language;
 pub mod list;

@@ -7,6 +7,7 @@
 mod problem;
 #[cfg(test)]
 mod tests;
+mod trust_text;
 mod verifier;
 
 use std::io;
@@ -21,6 +22,7 @@ use rustls::pki_types::{CertificateDer, InvalidDnsNameError, ServerName, UnixTim
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
+pub use trust_text::{TrustTextError, changed_trust, parse_authorities, parse_digests};
 use verifier::ServerVerifier;
 use watchword_core::directory::Trust;
 use watchword_core::time::Timestamp;

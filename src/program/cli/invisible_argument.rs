@@ -5,8 +5,7 @@
 use std::path::PathBuf;
 
 use clap::ArgMatches;
-
-use crate::config::invisible;
+use watchword_base::invisible;
 
 /// The commands whose values go into a host's files, or decide which cluster it belongs to.
 const HOST_COMMANDS: [&str; 6] = ["init", "join", "serve", "restore", "recover", "demo"];

@@ -6,8 +6,9 @@
 use std::ffi::OsString;
 
 use toml::{Table, Value};
+use watchword_base::invisible;
 
-use super::invisible;
+use super::check_value;
 
 const PREFIX: &str = "WATCHWORD_";
 const SEPARATOR: &str = "__";
@@ -87,7 +88,7 @@ impl Overrides {
             } else {
                 parse(text)
             };
-            invisible::check_value(variable, &value)?;
+            check_value(variable, &value)?;
             section.insert(key.to_owned(), value);
         }
         Ok(())

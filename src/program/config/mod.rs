@@ -12,9 +12,10 @@ use std::time::Duration;
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use toml::Value;
 use watchword_base::connect::is_address;
-use watchword_base::host;
 use watchword_base::size_limit::{self, MIB};
+use watchword_base::{host, invisible};
 use watchword_front_ldap::LdapConfig;
 use watchword_front_radius::{RadiusConfig, RadsecConfig};
 use watchword_front_web::{HttpsConfig, MetricsConfig};
@@ -24,7 +25,6 @@ use watchword_keys::config::{KeyConfig, KeySource};
 mod bootstrap;
 mod dual_stack;
 mod environment;
-pub(crate) mod invisible;
 mod node;
 mod outbound;
 
@@ -454,10 +454,22 @@ pub enum ConfigError {
 /// Parses `text`, the content of `path`.
 fn read_toml<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, ConfigError> {
     for (key, value) in &parse_toml::<toml::Table>(path, text)? {
-        invisible::check_value(key, value)
+        check_value(key, value)
             .map_err(|reason| ConfigError::Malformed { path: path.to_owned(), reason })?;
     }
     parse_toml(path, text)
+}
+
+/// Refuses invisible characters in `value`, which is at `key`. The error names the key.
+fn check_value(key: &str, value: &Value) -> Result<(), String> {
+    match value {
+        Value::String(text) => invisible::check(text).map_err(|error| format!("{key} {error}")),
+        Value::Array(items) => items.iter().try_for_each(|item| check_value(key, item)),
+        Value::Table(table) => {
+            table.iter().try_for_each(|(name, it)| check_value(&format!("{key}.{name}"), it))
+        }
+        Value::Integer(_) | Value::Float(_) | Value::Boolean(_) | Value::Datetime(_) => Ok(()),
+    }
 }
 
 fn parse_toml<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, ConfigError> {

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use serde::{Deserialize, Serialize};
-use watchword_admin::changed_trust;
 use watchword_core::directory::Trust;
+use watchword_keys::tls::changed_trust;
 
 use crate::cli::Failure;
 use crate::cli::terminal::input::read_certificates;

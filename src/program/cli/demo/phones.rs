@@ -25,9 +25,9 @@ use super::{DemoNode, DemoUser, random_word};
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::output::{print_line, print_note};
 use crate::cli::{Done, Failure};
-use watchword_admin::parse_authorities;
 use watchword_base::connect::over_tcp;
 use watchword_delivery::{HttpClient, HttpConnector, percent_encoded, sign_form};
+use watchword_keys::tls::parse_authorities;
 
 /// The account of the demo's provider.
 const ACCOUNT: &str = "demo";

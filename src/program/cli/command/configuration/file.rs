@@ -9,10 +9,10 @@ use toml::de::{DeTable, DeValue};
 use watchword_api::{
     Configuration, STORED_SECRET, Setting, SettingKind, picture_uri, without_secret,
 };
+use watchword_base::invisible;
 
 use crate::cli::Failure;
 use crate::cli::terminal::input::{read_file, read_private_text, read_secret, read_text};
-use crate::config::invisible;
 
 const SETTINGS: &str = "settings";
 /// Longest name of a value, with those of its tables, in bytes. Each value keeps a copy.

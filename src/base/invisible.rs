@@ -3,16 +3,15 @@
 //! An environment file with Windows line ends makes `/data` into `/data\r`, where a node would create an empty
 //! cluster. Nothing is trimmed, because the other path may be in use already.
 
-use toml::Value;
 use watchword_core::normalize::is_mark;
 
 /// A character that nobody sees.
 #[derive(Debug, thiserror::Error)]
 #[error("contains the invisible character U+{:04X}; remove it", u32::from(*.0))]
-pub(crate) struct Invisible(char);
+pub struct Invisible(char);
 
 /// Refuses a text with any invisible character, or with a space at its start or end.
-pub(crate) fn check(text: &str) -> Result<(), Invisible> {
+pub fn check(text: &str) -> Result<(), Invisible> {
     match text.chars().find(|letter| is_invisible(*letter)) {
         Some(letter) => Err(Invisible(letter)),
         None => check_ends(text),
@@ -20,25 +19,13 @@ pub(crate) fn check(text: &str) -> Result<(), Invisible> {
 }
 
 /// The same for the two ends alone. Messages and certificates have line breaks, and some scripts need joiners.
-pub(crate) fn check_ends(text: &str) -> Result<(), Invisible> {
+pub fn check_ends(text: &str) -> Result<(), Invisible> {
     let mut ends = text.chars().next().into_iter().chain(text.chars().next_back());
     ends.find(|letter| *letter == ' ' || is_invisible(*letter)).map(Invisible).map_or(Ok(()), Err)
 }
 
-/// Checks every text in `value`, which is at `key`. The error names the key.
-pub(super) fn check_value(key: &str, value: &Value) -> Result<(), String> {
-    match value {
-        Value::String(text) => check(text).map_err(|error| format!("{key} {error}")),
-        Value::Array(items) => items.iter().try_for_each(|item| check_value(key, item)),
-        Value::Table(table) => {
-            table.iter().try_for_each(|(name, it)| check_value(&format!("{key}.{name}"), it))
-        }
-        Value::Integer(_) | Value::Float(_) | Value::Boolean(_) | Value::Datetime(_) => Ok(()),
-    }
-}
-
 /// `text` as an administrator sees it.
-pub(super) fn visible(text: &str) -> String {
+pub fn visible(text: &str) -> String {
     text.trim().chars().filter(|letter| !is_invisible(*letter)).collect()
 }
 
