@@ -24,6 +24,8 @@ const CRATES: &[(&str, &str, &[&str])] = &[
     ("radius", "src/radius", &["core"]),
     ("eap", "src/eap", &["base", "radius"]),
     ("keys", "src/keys", &["base", "core"]),
+    // Of keys, TLS and private files. See `the_command_line_does_not_reach_the_server`.
+    ("cli", "src/cli", &["api", "base", "core", "import", "keys"]),
     ("bootstrap", "src/bootstrap", &["base", "core", "keys"]),
     ("directory", "src/directory", &["base", "core", "keys", "radius"]),
     ("delivery", "src/delivery", &["base", "core", "keys"]),
@@ -55,6 +57,49 @@ const CRATES: &[(&str, &str, &[&str])] = &[
     ("front-soap", "src/front/soap", &["api", "base", "core"]),
     ("front-sso", "src/front/sso", &["api", "auth", "base", "core", "sign-in"]),
     ("front-web", "src/front/web", &["admin", "api", "auth", "base", "core", "keys"]),
+    // It starts the parts, and knows no command.
+    (
+        "node",
+        "src/node",
+        &[
+            "admin",
+            "api",
+            "auth",
+            "base",
+            "bootstrap",
+            "cluster",
+            "core",
+            "delivery",
+            "front-ldap",
+            "front-pages",
+            "front-privacyidea",
+            "front-radius",
+            "front-scim",
+            "front-soap",
+            "front-sso",
+            "front-web",
+            "keys",
+            "proto",
+        ],
+    ),
+    // Only the program, which may use all crates, lies above them.
+    (
+        "tools",
+        "src/tools",
+        &[
+            "api",
+            "auth",
+            "base",
+            "cli",
+            "core",
+            "delivery",
+            "front-web",
+            "import",
+            "keys",
+            "node",
+            "radius",
+        ],
+    ),
 ];
 
 /// Of ours, what the manifest `text` names beyond `may_use`, tests included.
@@ -88,6 +133,22 @@ fn crates_use_only_those_below_them() {
     }
 }
 
+/// All crates that `name` may use, directly or through others.
+fn reach(name: &str) -> BTreeSet<&'static str> {
+    let (_, _, may_use) = CRATES.iter().find(|(known, ..)| *known == name).expect("a known crate");
+    may_use.iter().flat_map(|used| reach(used).into_iter().chain([*used])).collect()
+}
+
+/// So it builds beside the server, and an edit there does not build it again.
+#[test]
+fn the_command_line_does_not_reach_the_server() {
+    let server = ["admin", "auth", "cluster", "node"];
+    for used in reach("cli") {
+        assert!(!server.contains(&used) && !used.starts_with("front-"), "cli reaches {used}");
+    }
+    assert!(reach("front-ldap").contains("cluster"), "the check looks no further than one step");
+}
+
 #[test]
 fn a_crate_that_uses_one_above_it_is_noticed() {
     let manifest = "[dependencies]\nwatchword-core.workspace = true\ntokio.workspace = true\n\
@@ -99,9 +160,8 @@ fn a_crate_that_uses_one_above_it_is_noticed() {
 
 /// Who may name the replica besides `auth` and `admin`, and why.
 const CLUSTER_USERS: &[(&str, &str)] = &[
-    ("src/program/node/", "opens and closes it"),
-    ("src/program/join/", "makes an empty one"),
-    ("src/program/cli/host/log_dump.rs", "reads the store of a stopped node"),
+    ("src/node/", "opens and closes it, and makes an empty one for a join"),
+    ("src/program/host/log_dump.rs", "reads the store of a stopped node"),
 ];
 
 #[test]

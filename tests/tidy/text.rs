@@ -28,7 +28,7 @@ const CLOCK_READERS: &[(&str, &str)] = &[
     ("cluster/src/tests/catch_up.rs", "it waits for other processes"),
     ("cluster/src/tests/several.rs", "its replicas have real sockets, and so real time"),
     ("src/archive/examples/", "a benchmark measures"),
-    ("src/program/cli/bench/", "a load generator measures; nothing is decided by it"),
+    ("src/tools/bench/", "a load generator measures; nothing is decided by it"),
 ];
 
 #[test]
@@ -49,9 +49,9 @@ fn clocks_and_random_numbers_are_read_in_one_place_each() {
 
 /// The files that write to standard output or standard error, and why they may.
 const PRINTERS: &[(&str, &str)] = &[
-    ("src/program/cli/terminal/output.rs", "it escapes what commands print"),
-    ("src/program/logging.rs", "it escapes the log"),
-    ("src/program/cli/bench/synthetic.rs", "it writes only names and keys that it has made up"),
+    ("src/cli/terminal/output.rs", "it escapes what commands print"),
+    ("src/node/logging.rs", "it escapes the log"),
+    ("src/tools/bench/synthetic.rs", "it writes only names and keys that it has made up"),
 ];
 
 #[test]

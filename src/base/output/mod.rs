@@ -6,7 +6,7 @@
 //!
 //! | way out | function | applied in |
 //! |---|---|---|
-//! | terminal, log lines | [`escaped`] | `program/cli/terminal/`, `program/logging.rs` |
+//! | terminal, log lines | [`escaped`] | `cli/terminal/`, `node/logging.rs` |
 //! | JSON on the terminal, in the log and to syslog | [`json`] | the same, and `admin/history/syslog.rs` |
 //! | spreadsheets | [`csv::write`] | the command line and the console |
 //! | mail, SMS | [`plain`], [`plain_lines`] | `Deliveries::send` |

@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use rcgen::{CertificateParams, DistinguishedName, DnType, Issuer, KeyPair, PKCS_ED25519};
 use rustls::pki_types::PrivatePkcs8KeyDer;
-use watchword::config::Config;
 use watchword_base::clock;
 use watchword_cluster::node_name;
 use watchword_core::time::Timestamp;
 use watchword_keys::identity::Identity;
 use watchword_keys::{Keyring, Owner};
+use watchword_node::config::Config;
 use watchword_radius::packet::Code;
 
 use crate::cluster::faults::login;

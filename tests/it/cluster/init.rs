@@ -222,6 +222,6 @@ fn a_file_of_an_earlier_release_gets_neither_a_link_nor_https() {
 #[test]
 fn the_packages_file_serves_https_and_does_for_a_witness_too() {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/package/watchword.toml");
-    let config = watchword::config::Config::read(&file).expect("a valid file");
+    let config = watchword_node::config::Config::read(&file).expect("a valid file");
     assert!(config.https.is_some() && config.fronts().is_empty());
 }

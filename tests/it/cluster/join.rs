@@ -4,9 +4,9 @@ use std::fs;
 
 use tokio::runtime::{Builder, Runtime};
 use tonic::Code;
-use watchword::join::AdmissionChannel;
 use watchword_base::port_reservation::ReservedPort;
 use watchword_keys::pki::{PrivateKey, Token};
+use watchword_node::join::AdmissionChannel;
 use watchword_proto::{JoinAnswer, JoinRequest};
 
 use crate::cluster::init::{Obstacle, make_data, obstruct_store};

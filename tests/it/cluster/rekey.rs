@@ -10,12 +10,12 @@ use std::thread;
 use std::time::Instant;
 
 use serde_json::Value;
-use watchword::config::Config;
 use watchword_admin::backup_file::{self, Backup};
 use watchword_core::State;
 use watchword_core::data_key::Secret;
 use watchword_core::sealed::KeyId;
 use watchword_keys::{Keyring, Owner};
+use watchword_node::config::Config;
 use watchword_radius::packet::Code;
 
 use crate::cluster::faults::{by_role, login};

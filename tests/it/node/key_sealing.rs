@@ -10,9 +10,9 @@ use std::process::Command;
 
 use data_encoding::{BASE64, HEXLOWER, HEXUPPER};
 use tempfile::TempDir;
-use watchword::config::Config;
 use watchword_keys::Keyring;
 use watchword_keys::config::KeySource;
+use watchword_node::config::Config;
 use watchword_radius::packet::Code;
 
 use crate::harness::{Directory, KEY, Nas, Node, Outcome, run, test_name};

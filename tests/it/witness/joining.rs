@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use watchword::join::AdmissionChannel;
 use watchword_keys::pki::{PrivateKey, Token};
+use watchword_node::join::AdmissionChannel;
 use watchword_proto::JoinRequest;
 
 use super::{founder, runtime};

@@ -1,0 +1,11 @@
+//! How commands reach a node.
+
+pub(crate) mod batch;
+pub mod connection;
+pub mod hint;
+pub mod last_state;
+pub mod sign_in;
+pub mod socket;
+pub mod transport;
+pub mod trust;
+pub mod unaware;

@@ -1,0 +1,12 @@
+//! Commands about the cluster and its nodes.
+
+pub mod backup_schedule;
+pub mod clock;
+pub mod console_code;
+pub mod drill;
+pub mod gateways;
+pub mod join_tokens;
+pub mod members;
+pub mod site;
+pub mod status;
+pub mod upgrade;

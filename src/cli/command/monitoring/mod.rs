@@ -1,0 +1,8 @@
+//! Commands about what has happened, and what needs attention.
+
+pub mod alerts;
+pub mod attempts;
+pub mod audit;
+pub mod reports;
+pub mod review;
+pub mod security;

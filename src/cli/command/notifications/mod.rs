@@ -1,0 +1,5 @@
+//! Commands about SMS, calls, push notifications and email.
+
+pub mod mails;
+pub mod providers;
+pub mod recordings;
