@@ -11,7 +11,7 @@ use watchword_api::{
 
 use crate::client::connection::Connection;
 use crate::command::administration::roles::described;
-use crate::command::users::user::state_word;
+use crate::command::users::user::view::state_word;
 use crate::terminal::confirm::YesArgs;
 use crate::terminal::output::{
     FormatArgs, Listing, counted, print_line, print_note, properties, table,

@@ -88,7 +88,7 @@ pub struct MatchArgs {
 
 pub(super) fn show_matches(args: &MatchArgs) -> Done {
     let found = matches(&Connection::open(&args.node)?, &args.file)?;
-    args.format.print(&found, |found| super::listed(&found.users))?;
+    args.format.print(&found, |found| super::view::listed(&found.users))?;
     check_matched(&found)
 }
 

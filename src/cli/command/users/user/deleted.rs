@@ -1,12 +1,31 @@
-//! `user deleted` and `user restore`.
+//! `user delete`, `user deleted` and `user restore`.
 
 use clap::Args;
 use watchword_api::{
-    DeletedUserQuery, ListDeletedUsers, PAGE_MAX, RestoreSpec, RestoreUser, listed,
+    DeleteUser, DeletedUserQuery, Deletion, ListDeletedUsers, PAGE_MAX, RestoreSpec, RestoreUser,
+    ShowUser, UserView, listed,
 };
 
+use crate::client::connection::Connection;
+use crate::terminal::confirm::YesArgs;
 use crate::terminal::output::{Format, counted, print_json, print_line, print_note, table};
-use crate::{Done, ListArgs};
+use crate::{Done, ListArgs, NodeArgs};
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword user delete jo\n\n\
+                  Without --erase, `user restore` can undo this for 30 days. To deny access \
+                  temporarily, use `user disable` or `user block` instead.")]
+pub struct DeleteArgs {
+    /// Username or alias
+    user: String,
+    /// Also erase the user from the sign-in log and audit log on all nodes
+    #[arg(long)]
+    erase: bool,
+    #[command(flatten)]
+    yes: YesArgs,
+    #[command(flatten)]
+    node: NodeArgs,
+}
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user deleted --search smith")]
@@ -31,6 +50,33 @@ pub struct RestoreArgs {
     username: Option<String>,
     #[command(flatten)]
     output: ListArgs,
+}
+
+pub(super) fn delete(args: &DeleteArgs) -> Done {
+    let node = Connection::open(&args.node)?;
+    let question = || {
+        let found = node.call(ShowUser { user: args.user.clone() });
+        if let (true, Err(_)) = (args.erase, &found) {
+            return Ok(format!("Erase all records of the deleted user {}?", args.user));
+        }
+        let UserView { username, full_name, devices, .. } = found?.record;
+        let who = match full_name.is_empty() {
+            true => username,
+            false => format!("{username} ({full_name})"),
+        };
+        let devices = counted(devices.len(), "method");
+        Ok(match args.erase {
+            true => format!("Delete user {who} and erase all their records?"),
+            false => format!("Delete user {who} and {devices}?"),
+        })
+    };
+    if args.erase {
+        args.yes.confirm(question)?
+    } else {
+        args.yes.ask(question)?
+    }
+    node.call(DeleteUser { user: args.user.clone(), query: Deletion { erase: args.erase } })?;
+    print_line(&format!("{} {}", args.user, if args.erase { "erased" } else { "deleted" }))
 }
 
 pub(super) fn list(DeletedArgs { search, output }: DeletedArgs) -> Done {
