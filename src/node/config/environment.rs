@@ -8,7 +8,7 @@ use std::ffi::OsString;
 use toml::{Table, Value};
 use watchword_base::invisible;
 
-use super::check_value;
+use super::file::check_value;
 
 const PREFIX: &str = "WATCHWORD_";
 const SEPARATOR: &str = "__";
