@@ -20,6 +20,7 @@ mod problem;
 mod problem_code;
 mod reply;
 mod self_service;
+pub mod service;
 mod state_word;
 mod system;
 mod text_of;

@@ -23,6 +23,8 @@ pub trait Operation: Clone + Send + Sync + 'static {
     type Answer: Send + 'static;
     /// How that is sent over HTTP.
     type Format: AnswerFormat<Value = Self::Answer>;
+    /// The [service](crate::service) that carries it out.
+    type Service;
 
     /// The request that a client sends.
     ///
@@ -159,6 +161,7 @@ pub(crate) const fn summary(comment: &'static str) -> &'static str {
 /// ```text
 /// /// Refuse every login of a user.             the summary in the OpenAPI document
 /// BlockUser: POST "/users/{user}/block" {
+///     service: Users,                           only if it differs from that of the block
 ///     id: "block",                              only if a released id differs from the name
 ///     audience: Needs(HelpUsers),               see `Audience`
 ///     also: EditUsers,                          only if it needs further permissions
@@ -171,9 +174,10 @@ pub(crate) const fn summary(comment: &'static str) -> &'static str {
 /// }
 /// ```
 macro_rules! operations {
-    (tag: $tag:literal; $(
+    (tag: $tag:literal; service: $service:ident; $(
         $(#[doc = $doc:literal])+
         $name:ident: $method:ident $path:literal {
+            $(service: $own_service:ident,)?
             $(id: $id:literal,)?
             audience: $audience:ident $(($needs:ident))?,
             $(also: $($also:ident)&+,)?
@@ -232,6 +236,7 @@ macro_rules! operations {
                 };
                 type Answer = <$answer as $crate::wire::AnswerFormat>::Value;
                 type Format = $answer;
+                type Service = $crate::service::first!($($own_service)? $service);
 
                 fn request(&self) -> $crate::EncodedRequest {
                     let path = format!(

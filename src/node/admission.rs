@@ -4,10 +4,13 @@
 //! private key for the public key in its request.
 
 use tonic::{Request, Response, Status};
+use watchword_admin::cluster::member::JoinSpec;
+use watchword_admin::cluster::member::admit;
+use watchword_cluster::Caller;
 use watchword_proto::admission_server::{Admission, AdmissionServer};
 use watchword_proto::{Contact, JoinAnswer, JoinRequest};
 
-use watchword_admin::{Admin, AdminError, Caller, JoinSpec};
+use watchword_admin::{Admin, AdminError};
 use watchword_base::error_chain::chain;
 
 /// Longest request, in bytes.
@@ -58,7 +61,7 @@ impl AdmissionService {
             is_witness,
             outbound_only: request.outbound_only,
         };
-        let admitted = self.0.admit(caller, spec).await.map_err(|error| {
+        let admitted = admit(&self.0, caller, spec).await.map_err(|error| {
             tracing::warn!(error = chain(&error), "a node was not admitted");
             refused(&error)
         })?;

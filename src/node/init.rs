@@ -7,6 +7,10 @@
 use std::sync::Arc;
 
 use tokio_util::sync::CancellationToken;
+use watchword_admin::NodeSetup;
+use watchword_admin::cluster::member;
+use watchword_admin::cluster::member::name_founder;
+use watchword_admin::cluster::upgrade::enable_newest;
 use watchword_api::{self as api, NewToken, OwnerLinkView, TokenSpec};
 use watchword_cluster::{Cluster, SavedSegment, node_name};
 use watchword_core::Refusal;
@@ -101,10 +105,17 @@ async fn first_entries(
 ) -> Result<Admin, NodeError> {
     let reach = Backends::new(&keys, None, None);
     let logins = Logins::new(cluster.clone(), keys.clone(), reach.clone());
-    let admin = Admin::new(cluster.clone(), keys, reach, logins, CancellationToken::new());
+    let admin = Admin::new(
+        cluster.clone(),
+        keys,
+        reach,
+        logins,
+        NodeSetup::default(),
+        CancellationToken::new(),
+    );
     found(config, identity, &admin).await?;
-    admin.enable_newest().await?;
-    admin.name_founder(naming.name.as_deref(), &host::name(), naming.site.as_deref()).await?;
+    enable_newest(&admin).await?;
+    name_founder(&admin, naming.name.as_deref(), &host::name(), naming.site.as_deref()).await?;
     Ok(admin)
 }
 
@@ -244,7 +255,7 @@ pub(super) async fn found(
     admin: &Admin,
 ) -> Result<(), NodeError> {
     match founding(config, identity) {
-        Some(found) => Ok(admin.found(found).await?),
+        Some(found) => Ok(member::found(admin, found).await?),
         None => Ok(()),
     }
 }

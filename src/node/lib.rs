@@ -26,6 +26,7 @@ use std::time::Duration;
 use metrics_exporter_prometheus::PrometheusHandle;
 use rustls::pki_types::PrivateKeyDer;
 use tokio::runtime::Handle;
+use watchword_admin::cluster::member::recorded_address;
 use watchword_cluster::{
     Cluster, Credentials, OpenError, Options, ShutdownError, SnapshotFailed, Timing, Transport,
     TransportError,
@@ -474,7 +475,7 @@ pub(crate) fn credentials(identity: &Identity) -> Credentials {
 /// Warns if the cluster has another address for this node than it has guessed. The node does not
 /// correct that by itself: a clone of its VM has another host name, and would take its place.
 fn warn_of_address(admin: &Admin, node: NodeId, address: &str) {
-    if let Some(recorded) = admin.recorded_address(node).filter(|recorded| recorded != address) {
+    if let Some(recorded) = recorded_address(admin, node).filter(|recorded| recorded != address) {
         tracing::warn!(
             recorded,
             address,

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
+use watchword_admin::cluster::member::certify_self;
 use watchword_cluster::Cluster;
 use watchword_core::data_key::DataKeys;
 use watchword_core::time::Timestamp;
@@ -122,7 +123,7 @@ impl Renewal {
     fn renewed(&self, now: Timestamp) -> Result<Identity, NodeError> {
         let old = &self.identity;
         let key = PrivateKey::from_pkcs8(old.key.pkcs8())?;
-        let certificate = self.admin.certify_self(old.node, &key.public_key(), now)?;
+        let certificate = certify_self(&self.admin, old.node, &key.public_key(), now)?;
         let identity = Identity {
             node: old.node,
             cluster: old.cluster,

@@ -17,6 +17,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
+use watchword_admin::backup::writer::write_backups;
 use watchword_cluster::Cluster;
 
 use super::NodeError;
@@ -30,7 +31,7 @@ use super::naming::declaration;
 use super::port_gate::PortGate;
 use crate::config::Config;
 use crate::{admission, remote_management};
-use watchword_admin::{Admin, LdapPorts};
+use watchword_admin::{Admin, BackgroundTask, Caller, Host, LdapPorts, NodeSetup};
 use watchword_api::{OAUTH_METADATA_PATH, PRIVACYIDEA_PATH, SCIM_PATH, SSO_PATH};
 use watchword_auth::{Backends, JournalFile, Logins};
 use watchword_base::balancer::{BalancedListener, ClosingListener};
@@ -221,7 +222,7 @@ impl Sockets {
         let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
         let reach = Backends::new(keys, self.certificate.clone(), self.proxy);
         let logins = Logins::new(cluster.clone(), keys.clone(), reach.clone());
-        let (listener, halt) = (logins.clone(), stop.clone());
+
         let https_address = self.https.as_ref().map(|https| https.address);
         let ldap_ports = self.ldap.ports.clone();
         let (open_ldap_ports, shown_ldap_ports) = watch::channel(ldap_ports.clone());
@@ -230,16 +231,23 @@ impl Sockets {
             [self.certificate.clone(), https_certificate.clone(), ldap_ports.certificate.clone()];
         let named = ["radsec", "https", "ldap"].into_iter().zip(shown.clone());
         let named = named.filter_map(|(section, shown)| Some((section, shown?)));
-        let admin = Admin::new(cluster.clone(), keys.clone(), reach, listener, halt)
-            .with_certificates(named)
-            .with_full_host_name(full_name(config))
-            .with_api_address(self.https.as_ref().and_then(HttpsSocket::api_address))
-            .with_console_apart(self.https.as_ref().is_some_and(|https| https.sdk.is_some()))
-            .with_radius_addresses(self.addresses.logins.clone())
-            .with_ldap_ports(shown_ldap_ports)
-            .with_dns_hook(config.hooks.acme_dns.clone())
-            .with_declaration(declaration(config))
-            .with_data_dir(config.data_dir.clone());
+        let host = Host {
+            certificates: named.collect(),
+            radius_addresses: self.addresses.logins.clone(),
+            ldap_ports: shown_ldap_ports,
+            full_host_name: full_name(config),
+            api_address: self.https.as_ref().and_then(HttpsSocket::api_address),
+            is_console_apart: self.https.as_ref().is_some_and(|https| https.sdk.is_some()),
+            data_dir: Some(config.data_dir.clone()),
+        };
+        let setup = NodeSetup {
+            host,
+            declaration: declaration(config),
+            dns_hook: config.hooks.acme_dns.clone(),
+            people_reader: None,
+        };
+        let admin =
+            Admin::new(cluster.clone(), keys.clone(), reach, logins.clone(), setup, stop.clone());
         let work = BackgroundWork::start(&admin, &stop, &tasks);
         if let Some(https) = &self.https {
             let shared =
@@ -330,26 +338,12 @@ impl Sockets {
         let journal = Arc::new(JournalFile::in_dir(&config.data_dir));
         work.spawn(logins.clone().serve_as_deputy(journal, stop.clone()));
         work.spawn(logins.clone().process_sms_reports(stop.clone()));
-        work.spawn(admin.clone().send_notices(stop.clone()));
-        work.spawn(admin.fingerprinter().run(stop.clone()));
-        work.spawn(admin.campaigner().run(stop.clone()));
-        let restoring = stop.clone().run_until_cancelled_owned(admin.clone().restore_jobs());
-        work.spawn(async { restoring.await.unwrap_or(()) });
-        work.spawn(admin.clone().send_logouts(stop.clone()));
         work.spawn(logins.gateways.clone().run(stop.clone()));
-        work.spawn(admin.disconnector().run(stop.clone()));
-        work.spawn(admin.key_owner_lookup().run(stop.clone()));
-        work.spawn(admin.reporter().run(stop.clone()));
-        work.spawn(admin.upgrade_finisher().run(stop.clone()));
-        work.spawn(admin.clone().renew_certificate(stop.clone()));
-        work.spawn(admin.clone().synchronise(stop.clone()));
-        work.spawn(admin.clone().provide_saml_key(stop.clone()));
+        for task in BackgroundTask::ALL {
+            work.spawn(admin.clone().run(*task));
+        }
         let backups = config.backup_dir.clone().unwrap_or_else(|| config.data_dir.join("backups"));
-        work.spawn(admin.clone().write_backups(backups, config.hooks.backup.clone(), stop.clone()));
-        work.spawn(admin.clone().send_alerts());
-        work.spawn(admin.clone().apply_declaration());
-        work.spawn(admin.clone().watch_directories());
-        work.spawn(admin.clone().send_to_syslog());
+        work.spawn(write_backups(Caller::clone(&admin), backups, config.hooks.backup.clone()));
         let exchanges = Arc::new(RadiusHandler::new(logins.clone(), keys.clone(), &config.radius));
         for listener in self.radius.into_iter().chain(self.accounting) {
             tasks.spawn(gate.hold(listener.serve(exchanges.clone(), stop.clone(), tasks.clone())));

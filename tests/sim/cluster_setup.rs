@@ -14,6 +14,7 @@ use rustls::ServerConfig;
 use rustls::pki_types::PrivateKeyDer;
 use sha2::{Digest, Sha256};
 use tokio::time::sleep;
+use watchword_admin::cluster::member;
 use watchword_base::clock;
 use watchword_cluster::create_in_memory_from;
 use watchword_core::command::{AdmitNode, CreateToken, EditNode, EnableFeature, Found, NodeChange};
@@ -181,7 +182,7 @@ impl ClusterSetup {
         wait_until(|| founder.running.borrow().is_some()).await?;
         let level = self.feature_level;
         let made = founder.run(async move |node| {
-            node.admin.found(found).await?;
+            member::found(&node.admin, found).await?;
             ensure!(node.cluster.propose(EnableFeature { level }.into()).await? == Applied::Done);
             ensure!(node.cluster.propose(join_token(TOKEN).into()).await? == Applied::Done);
             Ok(())

@@ -6,7 +6,7 @@ use toml::{Table, Value};
 
 use crate::files::{files, root};
 
-const ENTRIES: &str = "src/admin/client/catalogue/entries";
+const ENTRIES: &str = "src/domain/applications/client/catalogue/entries";
 const PAGE: &str = "docs/applications/catalogue.md";
 /// What follows this line of the page is made here.
 const MARK: &str =

@@ -30,10 +30,18 @@ const CRATES: &[(&str, &str, &[&str])] = &[
     ("directory", "src/directory", &["base", "core", "keys", "radius"]),
     ("delivery", "src/delivery", &["base", "core", "keys"]),
     ("auth", "src/auth", &["base", "cluster", "core", "delivery", "directory", "keys", "radius"]),
+    ("admin-kit", "src/admin_kit", BELOW_KIT),
+    // No domain uses another. What needs several lies in `admin`.
+    ("domain-applications", "src/domain/applications", BELOW_DOMAINS),
+    ("domain-logs", "src/domain/logs", BELOW_DOMAINS),
+    ("domain-operations", "src/domain/operations", BELOW_DOMAINS),
+    ("domain-provisioning", "src/domain/provisioning", BELOW_DOMAINS),
+    ("domain-users", "src/domain/users", BELOW_DOMAINS),
     (
         "admin",
         "src/admin",
         &[
+            "admin-kit",
             "api",
             "auth",
             "base",
@@ -41,7 +49,11 @@ const CRATES: &[(&str, &str, &[&str])] = &[
             "core",
             "delivery",
             "directory",
-            "import",
+            "domain-applications",
+            "domain-logs",
+            "domain-operations",
+            "domain-provisioning",
+            "domain-users",
             "keys",
             "radius",
         ],
@@ -102,6 +114,22 @@ const CRATES: &[(&str, &str, &[&str])] = &[
     ),
 ];
 
+const BELOW_KIT: &[&str] =
+    &["api", "auth", "base", "cluster", "core", "delivery", "directory", "keys"];
+const BELOW_DOMAINS: &[&str] = &[
+    "admin-kit",
+    "api",
+    "auth",
+    "base",
+    "cluster",
+    "core",
+    "delivery",
+    "directory",
+    "import",
+    "keys",
+    "radius",
+];
+
 /// Of ours, what the manifest `text` names beyond `may_use`, tests included.
 fn too_much(text: &str, may_use: &[&str]) -> Vec<String> {
     let manifest: toml::Table = text.parse().expect("TOML");
@@ -158,6 +186,12 @@ fn a_crate_that_uses_one_above_it_is_noticed() {
     assert_eq!(too_much("[dependencies]\nwatchword-harness.workspace = true", &[]), ["harness"]);
 }
 
+fn may_propose(file: &str) -> bool {
+    ["src/auth/", "src/admin/", "src/admin_kit/", "src/domain/"]
+        .iter()
+        .any(|it| file.starts_with(it))
+}
+
 /// Who may name the replica besides `auth` and `admin`, and why.
 const CLUSTER_USERS: &[(&str, &str)] = &[
     ("src/node/", "opens and closes it, and makes an empty one for a join"),
@@ -172,7 +206,7 @@ fn the_replica_is_named_only_by_those_who_need_it() {
             continue;
         }
         let name = file.name();
-        if name.starts_with("src/auth/") || name.starts_with("src/admin/") {
+        if may_propose(&name) {
             continue;
         }
         let user = CLUSTER_USERS.iter().map(|(user, _)| *user).find(|user| name.starts_with(user));
@@ -185,7 +219,7 @@ fn the_replica_is_named_only_by_those_who_need_it() {
 fn only_auth_and_admin_propose() {
     for file in sources(&["src"]) {
         let name = file.name();
-        let may = name.starts_with("src/auth/") || name.starts_with("src/admin/");
+        let may = may_propose(&name);
         assert!(!file.code().contains(".propose") || may, "{name} proposes");
     }
 }

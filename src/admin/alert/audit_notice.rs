@@ -8,9 +8,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use tokio::time::sleep;
+use watchword_admin_kit::LeaderTask;
+use watchword_admin_kit::history::audit;
+use watchword_admin_kit::{AdminError, Replica};
 use watchword_api::AuditView;
 use watchword_base::clock::{self, rfc3339};
+use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_cluster::{Order, off_thread};
 use watchword_core::command::SettleAuditNotices;
@@ -22,9 +25,6 @@ use watchword_core::time::DAY_MS;
 use watchword_delivery::{Alert, Deliveries};
 
 use super::recipient::{Envelope, Recipient, SEND_TIMEOUT};
-use crate::AdminError;
-use crate::history::audit;
-use crate::replica::Replica;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// Pause before a recipient that has failed is tried again.
@@ -50,26 +50,34 @@ struct Backlog<'a> {
     notices: Vec<(u64, &'a AuditNotice)>,
 }
 
+#[compiled_here]
+impl LeaderTask for NoticeSender {
+    const INTERVAL: Duration = CHECK_INTERVAL;
+    const FAILURE: &str = "cannot send notices of changes; will retry";
+
+    async fn step(&mut self) -> Result<(), AdminError> {
+        if self.has_notices() {
+            return self.send_all().await;
+        }
+        self.follow();
+        Ok(())
+    }
+
+    fn follow(&mut self) {
+        if !self.has_notices() {
+            self.delivered.clear();
+            self.retries.clear();
+        }
+    }
+}
+
 impl NoticeSender {
     pub(super) fn new(replica: Replica, deliveries: Arc<Deliveries>) -> Self {
         Self { replica, deliveries, delivered: BTreeSet::new(), retries: BTreeMap::new() }
     }
 
-    /// Never returns.
-    pub(super) async fn run(mut self) {
-        loop {
-            sleep(CHECK_INTERVAL).await;
-            let has_notices =
-                self.replica.cluster.look(|state| state.audit_notices().next().is_some());
-            if !has_notices {
-                self.delivered.clear();
-                self.retries.clear();
-            } else if self.replica.leads()
-                && let Err(error) = self.send_all().await
-            {
-                tracing::warn!(error = chain(&error), "cannot send notices of changes; will retry");
-            }
-        }
+    fn has_notices(&self) -> bool {
+        self.replica.cluster.look(|state| state.audit_notices().next().is_some())
     }
 
     async fn send_all(&mut self) -> Result<(), AdminError> {

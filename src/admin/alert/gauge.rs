@@ -57,7 +57,7 @@ impl AlertGauges {
 impl Admin {
     /// The alerts at the last check. The first call starts the checks, and may return nothing.
     pub fn alert_gauges(&self) -> Vec<AlertGauge> {
-        let mut counted = self.alert_gauges.counted();
+        let mut counted = self.services.alert_gauges.counted();
         counted.scraped_at = Some(clock::monotonic());
         counted.gauges.clone()
     }

@@ -1,5 +1,6 @@
 //! The alerts about guessed passcodes. Only somebody who has got past the password can guess one.
 
+use watchword_admin_kit::search::user_flag::suspicious;
 use watchword_api::{Advice, AlertCode, AlertView, Remedy};
 use watchword_base::clock::rfc3339;
 use watchword_core::access::role::UserScope;
@@ -8,16 +9,13 @@ use watchword_core::login::lockout::guess_budget::Guesses;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
-use crate::user::guesses;
-
 /// More users than this share one alert. A leaked list of passwords must not fill a mailbox.
 const SINGLE_ALERTS_MAX: usize = 10;
 
 /// The alerts about the users within `reach`.
 pub(super) fn alerts(state: &State, reach: &UserScope, now: Timestamp) -> Vec<AlertView> {
     let is_covered = |user| state.user(user).is_some_and(|user| reach.covers(Some(user)));
-    let guessed: Vec<_> =
-        guesses::suspicious(state, now).filter(|(user, _)| is_covered(*user)).collect();
+    let guessed: Vec<_> = suspicious(state, now).filter(|(user, _)| is_covered(*user)).collect();
     if guessed.len() > SINGLE_ALERTS_MAX {
         let spent = guessed.iter().filter(|(user, _)| state.is_budget_spent(*user)).count();
         return vec![summary(guessed.len(), spent)];

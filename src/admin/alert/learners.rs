@@ -19,7 +19,7 @@ pub(super) struct LearnerStatuses(BTreeMap<NodeId, (u32, StatusView)>);
 
 impl Admin {
     /// Tells the other nodes whether this node's alerts have changed.
-    pub(super) fn announce_alerts(&self) {
+    pub(crate) fn announce_alerts(&self) {
         self.cluster.set_alerts(fingerprint(&of_status(self.status())));
     }
 

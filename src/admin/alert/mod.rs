@@ -10,13 +10,14 @@ mod heartbeat;
 mod learners;
 mod outbox;
 mod own_file;
-pub(crate) mod readiness;
 mod recipient;
 mod send;
 mod this_node;
 
 use std::collections::BTreeMap;
 
+use watchword_admin_kit::history::statistics::by_hour::{HOUR_MS, HourlyCounts};
+use watchword_admin_kit::{AdminError, Caller, Handler};
 use watchword_api::{
     self as api, AlertCode, AlertKind, AlertView, LeaseState, LeaseView, StatusView,
 };
@@ -28,14 +29,21 @@ use watchword_core::node::{Node, NodeId};
 use watchword_core::sha256::sha256;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
+use watchword_domain_applications::api_key::owner;
+use watchword_domain_applications::gateway::alert;
+use watchword_domain_applications::logout::alert::overdue_alerts;
+use watchword_domain_operations::backup::schedule::alerts_of_backups;
+use watchword_domain_operations::cluster::lease::alert::{of_lease, of_leases};
+use watchword_domain_operations::cluster::lease::view::leases;
+use watchword_domain_operations::cluster::status::DISK_BYTES_MIN;
+use watchword_domain_operations::cluster::upgrade_schedule::Schedule;
+use watchword_domain_operations::cluster::{readiness, site};
+use watchword_domain_operations::https::eap::expiry_alert;
+use watchword_domain_operations::https::view::renewal_alert;
+use watchword_domain_provisioning::sync::alert::alerts_of_sources;
+use watchword_domain_users::recovery::approval;
 
-pub(crate) use self::this_node::LDAP_STRANGER;
-use super::backup::schedule::alerts_of_backups;
-use super::cluster::upgrade_schedule::Schedule;
-use super::cluster::{lease, site};
-use super::history::statistics::{HOUR_MS, HourlyCounts};
-use super::sync::alerts_of_sources;
-use super::{Admin, AdminError, Handler};
+use crate::{Admin, Dispatcher};
 
 const WEEK_HOURS: u64 = 7 * 24;
 /// With how many earlier weeks the refusals of an hour are compared: at least, and at most.
@@ -44,19 +52,22 @@ const WEEKS: [u64; 2] = [2, 8];
 const REFUSALS_MIN: u64 = 20;
 /// How many of those may be one user's. A mail client with an old password is denied all day.
 const REFUSALS_OF_USER_MAX: u64 = 5;
-/// A node with less room on its disk needs attention, in bytes.
-pub(crate) const DISK_BYTES_MIN: u64 = 512 * 1024 * 1024;
 /// So does a node whose writes to the log take this long, in milliseconds.
 const DISK_SLOW_MS: u64 = 1_000;
 
 #[compiled_here]
-impl Handler<api::ListAlerts> for Admin {
-    async fn handle(&self, _: api::ListAlerts) -> Result<Vec<AlertView>, AdminError> {
+impl Handler<api::ListAlerts> for Dispatcher {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        _: api::ListAlerts,
+    ) -> Result<Vec<AlertView>, AdminError> {
+        let admin = &self.admin(caller);
         // Both wait for other nodes, so they wait together.
-        let known = self.cluster.state();
+        let known = admin.cluster.state();
         let (state, statuses) =
-            tokio::join!(self.state_for(api::ListAlerts::NEEDS), self.statuses(&known));
-        self.alerts(state?, statuses).await
+            tokio::join!(admin.state_for(api::ListAlerts::NEEDS), admin.statuses(&known));
+        admin.alerts(state?, statuses).await
     }
 }
 
@@ -69,15 +80,15 @@ impl Admin {
     ) -> Result<Vec<AlertView>, AdminError> {
         let sees_nodes = state.check_some(&self.context.actor, Permission::SeeNodes).is_ok();
         let mut alerts = self.alerts_of_nodes(&state, statuses);
-        alerts.extend(crate::https::renewal_alert(&state));
-        alerts.extend(crate::https::eap::expiry_alert(&state));
-        alerts.extend(crate::logout::overdue_alerts(&state, clock::now()));
-        alerts.extend(crate::gateway::alerts(&state, clock::now()));
+        alerts.extend(renewal_alert(&state));
+        alerts.extend(expiry_alert(&state));
+        alerts.extend(overdue_alerts(&state, clock::now()));
+        alerts.extend(alert::alerts(&state, clock::now()));
         alerts.extend(Schedule::of(&state).and_then(|it| it.alert(&state, clock::now())));
         alerts.retain(|alert| sees_nodes || alert.kind.stops_logins());
         let reach = state.reach(&self.context.actor, api::ListAlerts::NEEDS)?;
         let now = clock::now().max(state.time());
-        alerts.extend(crate::recovery::approval::alerts(&state, &reach, now));
+        alerts.extend(approval::alerts(&state, &reach, now));
         if state.check_some(&self.context.actor, api::ListSources::NEEDS).is_ok() {
             alerts.extend(alerts_of_sources(&state, now));
         }
@@ -85,7 +96,7 @@ impl Admin {
             alerts.extend(alerts_of_backups(&state, now));
         }
         if state.check_some(&self.context.actor, api::ListKeys::NEEDS).is_ok() {
-            alerts.extend(crate::access::key_owner::alerts(&state, now));
+            alerts.extend(owner::alerts(&state, now));
         }
         alerts.extend(guessing::alerts(&state, &reach, now));
         let of_logins = self.history.with_statistics(move |statistics| {
@@ -127,7 +138,7 @@ impl Admin {
         alerts.extend(readiness::of_states(&statuses));
         alerts.extend(statuses.into_iter().flat_map(of_status));
         // What a deputy has said about itself comes first, and so counts.
-        alerts.extend(lease::alert::of_leases(&self.leases(state)));
+        alerts.extend(of_leases(&leases(self, state)));
         alerts
     }
 }
@@ -170,7 +181,7 @@ fn of_cut_off(own: &StatusView) -> Vec<AlertView> {
         _ => Some(AlertCode::NodeDisconnected.about(node, text)),
     };
     // The leader has sent the others, or will.
-    let of_site = leases.flat_map(lease::alert::of_lease);
+    let of_site = leases.flat_map(of_lease);
     let of_site =
         of_site.filter(|alert| matches!(alert.kind, AlertKind::Alone | AlertKind::Deputy));
     // A new address that nobody reaches may be the cause.
@@ -198,7 +209,7 @@ fn of_status(status: StatusView) -> Vec<AlertView> {
     } = status;
     alerts.extend(not_ready);
     let as_deputy = alone.leases.iter().filter(|lease| lease.deputy == node);
-    alerts.extend(as_deputy.flat_map(lease::alert::of_lease));
+    alerts.extend(as_deputy.flat_map(of_lease));
     alerts.extend(certificates.into_iter().filter(|_| knows_time).filter_map(|one| {
         let text = format!("Certificate \"{}\" on node {node} {}.", one.name, one.warning?);
         Some(AlertCode::CertificateExpiring.about(format!("{node} {}", one.name), text))
@@ -259,10 +270,34 @@ fn repeated_refusals(attempts: &Attempts, hour: u64) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use watchword_core::login::attempt::{Asker, Reason};
+    use watchword_core::history::record::Record;
+    use watchword_core::id::{RequestId, UserId};
+    use watchword_core::login::attempt::{Asker, Attempt, Reason};
 
     use super::*;
-    use crate::history::statistics::tests::login;
+
+    fn login(number: u64, hour: u64, asker: Asker, verdict: Verdict) -> Record {
+        let (time, request, user) =
+            (Timestamp(hour * HOUR_MS), RequestId([0; 16]), Some(UserId([1; 16])));
+        let (username, remote, browser) = Default::default();
+        let attempt = Attempt {
+            time,
+            request,
+            asker,
+            username,
+            user,
+            remote,
+            browser,
+            verdict,
+            has_reply: false,
+            is_of_session: false,
+            has_local_password: false,
+            alone: None,
+            delay_ms: 0,
+            node: None,
+        };
+        Record::Attempt { number, attempt }
+    }
 
     #[test]
     fn an_alert_that_no_stranger_can_cause_is_sent() {

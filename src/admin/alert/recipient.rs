@@ -7,10 +7,11 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use futures::future::join_all;
 use serde_json::json;
+use watchword_admin_kit::{AdminError, Caller, Handler};
 use watchword_api::{self as api, AlertCode, ProviderReport};
-use watchword_base::clock::rfc3339;
+use watchword_base::clock::{self, rfc3339};
+use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
-use watchword_base::{clock, compiled_here};
 use watchword_core::history::notice::AlertRoutes;
 use watchword_core::history::secret::origin;
 use watchword_core::language::Language;
@@ -19,10 +20,11 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_delivery::letter::Letter;
 use watchword_delivery::{Alert, AlertStatus, Deliveries, Message, Webhook};
+use watchword_domain_operations::provider::test_alert;
 
 use super::digest;
 use super::outbox::{DueMessage, Stage, Subscriber};
-use crate::{Admin, AdminError, Handler};
+use crate::{Admin, Dispatcher};
 
 /// How long a mail server or a webhook may take, with retries.
 pub(super) const SEND_TIMEOUT: Duration = Duration::from_secs(20);
@@ -78,21 +80,29 @@ impl Recipient {
 }
 
 #[compiled_here]
-impl Handler<api::TestAlerts> for Admin {
-    async fn handle(&self, _: api::TestAlerts) -> Result<Vec<ProviderReport>, AdminError> {
-        let state = self.state_for(api::TestAlerts::NEEDS).await?;
-        let alert = self.test_alert();
+impl Handler<api::TestAlerts> for Dispatcher {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        _: api::TestAlerts,
+    ) -> Result<Vec<ProviderReport>, AdminError> {
+        let admin = &self.admin(caller);
+        let state = admin.state_for(api::TestAlerts::NEEDS).await?;
+        let alert = test_alert(admin);
         let envelope = Envelope::of(&state);
         let test = async |to: Recipient| {
             (
                 to.to_string(),
-                to.send(&self.reach.deliveries, &alert, &envelope, Duration::ZERO).await,
+                to.send(&admin.reach.deliveries, &alert, &envelope, Duration::ZERO).await,
             )
         };
         let mut results = join_all(Recipient::all(&state).into_iter().map(test)).await;
         let heartbeat = state.settings().alert_heartbeat_url();
         if !heartbeat.is_empty() {
-            results.push(("the heartbeat URL".to_owned(), self.send_heartbeat(&heartbeat).await));
+            results.push((
+                "the heartbeat URL".to_owned(),
+                super::heartbeat::send_heartbeat(admin, &heartbeat).await,
+            ));
         }
         if results.is_empty() {
             let reason = "no alert recipients are configured; set alert.mail, or add a webhook";
@@ -112,22 +122,6 @@ impl Handler<api::TestAlerts> for Admin {
 }
 
 impl Admin {
-    /// An alert that says that it is a test. Each has its own subject, or PagerDuty would merge them.
-    pub(crate) fn test_alert(&self) -> Alert {
-        let time = rfc3339(clock::now());
-        Alert {
-            kind: "test".to_owned(),
-            code: "test".to_owned(),
-            title: "Test alert".to_owned(),
-            subject: time.clone(),
-            text: "This is a test alert from Watchword.".to_owned(),
-            time,
-            source: self.cluster.look(|state| state.settings().portal_name().to_string()),
-            is_critical: false,
-            status: None,
-        }
-    }
-
     pub(super) async fn deliver(&self, message: &DueMessage, to: &Recipient) -> Result<(), String> {
         let DueMessage { stage, alert, .. } = message;
         let (prefix, status) = match stage {
@@ -150,7 +144,7 @@ impl Admin {
         if let Some(time) = &alert.time {
             envelope.local_time = self.cluster.look(|state| local_time(state, time));
         }
-        if alert.code == Some(AlertCode::FraudReported) && !self.is_console_apart {
+        if alert.code == Some(AlertCode::FraudReported) && !self.host.is_console_apart {
             envelope.link_to(&format!("people/named/{}", path_segment(&alert.subject)));
         }
         to.send(&self.reach.deliveries, &outgoing, &envelope, SEND_TIMEOUT).await

@@ -9,22 +9,25 @@ use std::time::Duration;
 
 use tokio::task::{JoinError, JoinSet};
 use tokio::time::{MissedTickBehavior, timeout};
+use watchword_admin_kit::AdminError;
 use watchword_api::AlertView;
+use watchword_base::clock;
 use watchword_base::error_chain::chain;
-use watchword_base::{clock, compiled_here};
 use watchword_cluster::ReadError;
 use watchword_core::command::RecordIncidents;
 use watchword_core::incident::Incident;
 use watchword_core::state::State;
+use watchword_domain_operations::cluster::readiness;
+use watchword_domain_operations::cluster::upgrade_schedule::SCHEDULE_ID;
 
 use super::audit_notice::NoticeSender;
+use super::heartbeat::Heartbeat;
 use super::learners::LearnerStatuses;
 use super::outbox::{DueMessage, Now, Outbox, Subscriber};
 use super::own_file::OwnIncidentFile;
 use super::recipient::Recipient;
-use super::{can_be_forged, of_status, readiness};
-use crate::cluster::upgrade_schedule::SCHEDULE_ID;
-use crate::{Admin, AdminError};
+use super::{can_be_forged, of_status};
+use crate::Admin;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// How long messages wait until their incidents are stored.
@@ -69,19 +72,21 @@ struct Delivery {
 }
 
 impl Admin {
-    /// Sends alerts, heartbeats and notices of sensitive changes until the node stops.
-    #[compiled_here]
-    pub async fn send_alerts(self) {
+    /// Sends alerts, heartbeats and notices of sensitive changes. Never returns.
+    pub(crate) async fn send_alerts(&self) {
         let notices = NoticeSender::new(self.replica.clone(), self.reach.deliveries.clone());
-        let alerts = AlertSender::new(&self);
-        let sending = async { tokio::join!(alerts.run(), self.send_heartbeats(), notices.run()) };
-        self.stop.run_until_cancelled(sending).await;
+        let heartbeat = Heartbeat { caller: self.caller.clone() };
+        tokio::join!(
+            AlertSender::new(self).run(),
+            self.replica.lead(heartbeat),
+            self.replica.lead(notices)
+        );
     }
 }
 
 impl AlertSender {
     fn new(admin: &Admin) -> Self {
-        let file = admin.data_dir.as_deref().map(OwnIncidentFile::open);
+        let file = admin.host.data_dir.as_deref().map(OwnIncidentFile::open);
         let mut of_node = Outbox::default();
         if let Some(file) = &file {
             of_node.adopt(&file.content, now());
@@ -116,8 +121,11 @@ impl AlertSender {
         let recipients = self.admin.cluster.look(Recipient::all);
         let has_incidents = !(self.of_node.is_empty() && self.of_cluster.is_empty())
             || self.admin.cluster.look(|state| alert_incidents(state).next().is_some());
-        if recipients.is_empty() && !has_incidents && !self.admin.alert_gauges.are_scraped() {
-            return self.admin.alert_gauges.set(&[], false);
+        if recipients.is_empty()
+            && !has_incidents
+            && !self.admin.services.alert_gauges.are_scraped()
+        {
+            return self.admin.services.alert_gauges.set(&[], false);
         }
         let subscribers: Vec<_> = recipients.iter().map(Recipient::subscriber).collect();
         let finding = self.find_alerts().await.unwrap_or_else(|error| {
@@ -141,7 +149,7 @@ impl AlertSender {
         self.observe_node(own, &subscribers).await;
         let outbox = if self.leads { &self.of_cluster } else { &self.of_node };
         let active: Vec<_> = outbox.active().chain(&unsent).collect();
-        self.admin.alert_gauges.set(&active, self.leads);
+        self.admin.services.alert_gauges.set(&active, self.leads);
     }
 
     async fn find_alerts(&mut self) -> Result<Finding, AdminError> {

@@ -12,12 +12,13 @@ use watchword_core::node::NodeId;
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
+use watchword_domain_applications::client::requests::sighting::has_gateway_at;
+use watchword_domain_applications::client::setup::LDAP_STRANGER;
+use watchword_domain_applications::logout::alert::rejected_logout_alerts;
+use watchword_domain_provisioning::directory::health::with_service_account_alerts;
 
 use crate::Admin;
-use crate::client::requests::has_gateway_at;
 
-/// The prefix of the address in the subject of an alert about an unknown LDAP application.
-pub(crate) const LDAP_STRANGER: &str = "ldap ";
 /// How many throttled origins an alert names.
 const ORIGINS_NAMED_MAX: usize = 10;
 
@@ -41,20 +42,21 @@ impl Admin {
             let age = self.reach.deliveries.idle_time_of(provider.0)?;
             Some(with_last_seen(AlertCode::DeliveryFailed.about(name, text), age))
         });
-        let syslog = self.history.syslog_failure().map(|why| {
+        let syslog = self.services.syslog.failure().map(|why| {
             let server = state.settings().syslog_server();
             let text = format!("Cannot send events to syslog server {server}: {why}.");
             AlertCode::SyslogUnavailable.about(&server, text)
         });
-        let ldap = self.ldap_ports.borrow().failure.as_ref().map(|why| {
+        let ldap = self.host.ldap_ports.borrow().failure.as_ref().map(|why| {
             let text = format!("Node {node} cannot open its LDAP ports: {why}.");
             AlertCode::LdapPortUnavailable.about(node, text)
         });
         let alerts = errors.chain(providers).chain(syslog).chain(ldap).chain(self.archive_alert());
-        let alerts =
-            alerts.chain(self.rejected_logout_alerts(state)).chain(self.declaration_alert(state));
+        let alerts = alerts
+            .chain(rejected_logout_alerts(self, &self.services.request_log.logouts, state))
+            .chain(self.services.declaration.alert(self, state));
         let alerts = alerts.chain(self.overload_alert()).chain(self.slow_directory_alerts(state));
-        self.with_service_account_alerts(state, alerts.chain(self.spray_alert()).collect())
+        with_service_account_alerts(self, state, alerts.chain(self.spray_alert()).collect())
     }
 
     fn overload_alert(&self) -> Option<AlertView> {
@@ -109,7 +111,7 @@ impl Admin {
     /// Records that were set aside are missing from the logs, and no retention period erases them.
     fn archive_alert(&self) -> Option<AlertView> {
         let (node, code) = (self.node(), AlertCode::ArchiveSetAside);
-        let folders = set_aside_archives(self.data_dir.as_deref()?)
+        let folders = set_aside_archives(self.host.data_dir.as_deref()?)
             .inspect_err(|error| tracing::debug!(%error, "cannot look for set-aside archives"))
             .ok()?;
         let folders: Vec<_> = folders.iter().map(|folder| folder.display().to_string()).collect();

@@ -10,11 +10,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
+use watchword_admin_kit::AdminError;
 use watchword_api::wire::read_json;
 use watchword_api::{FieldView, InvalidRequest, STORED_SECRET};
 use watchword_core::sha256::sha256;
-
-use crate::AdminError;
 
 /// The only key of an object that stands for a secret. No name of a record or field can be like it.
 const DIGEST: &str = "\0digest";

@@ -8,6 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use data_encoding::HEXLOWER;
 use serde_json::Value;
+use watchword_admin_kit::AdminError;
+use watchword_admin_kit::find::find_user;
 use watchword_api::ConfigurationSpec;
 use watchword_core::command::Binding;
 use watchword_core::group::Group;
@@ -15,14 +17,14 @@ use watchword_core::id::{GroupId, ObjectId, SourceId, UserId};
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use watchword_core::sync::{SourceObject, SyncRule};
+use watchword_domain_operations::cluster::lease::has_site;
 use watchword_radius::dictionary::Dictionary;
 
 use super::binding::{Bindings, Id, Name, Owner, digest};
 use super::document;
 use super::reference::{rename_groups, select};
-use super::section::{Section, link_text};
-use crate::cluster::lease::has_site;
-use crate::{AdminError, find_user};
+use super::section::Section;
+use super::section::group::link_text;
 
 const ID_FIELD: &str = "id";
 const REPLACED: &str = "was deleted, and another group now has its name; to use that one, copy its \

@@ -14,30 +14,36 @@ mod section;
 mod warning;
 mod widening;
 
+use watchword_admin_kit::caller::draft::FileRecords;
+use watchword_admin_kit::caller::owner::Transition;
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
 use watchword_api::{self as api, Configuration, ConfigurationExport, ConfigurationPlan};
 use watchword_base::compiled_here;
+use watchword_domain_applications::client::dictionary::names;
+use watchword_domain_operations::setting;
 
 use self::conflict::Comparison;
 use self::identity::Resolved;
 use self::plan::{Planned, Planner};
 use self::section::{Records, Section};
-use crate::access::owner::Transition;
-use crate::client::dictionary::names;
-use crate::draft::FileRecords;
-use crate::{Admin, AdminError, Handler, Repetition, setting};
+use crate::Dispatcher;
 
 #[compiled_here]
-impl Handler<api::ExportConfiguration> for Admin {
-    async fn handle(&self, _: api::ExportConfiguration) -> Result<ConfigurationExport, AdminError> {
-        let state = self.state_for(api::ExportConfiguration::NEEDS).await?;
-        let records = Records { keys: &self.keys, dictionary: &*names(&state)?, state };
+impl Handler<api::ExportConfiguration> for Dispatcher {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        _: api::ExportConfiguration,
+    ) -> Result<ConfigurationExport, AdminError> {
+        let state = caller.state_for(api::ExportConfiguration::NEEDS).await?;
+        let records = Records { keys: &caller.keys, dictionary: &*names(&state)?, state };
         let (mut configuration, mut omitted) = (Configuration::new(), Vec::new());
         for section in Section::ALL {
             // Applying that section needs a permission of its own, even if it is empty.
             if section == Section::Offline && records.names(section).is_empty() {
                 continue;
             }
-            if !section.to_view().iter().all(|it| self.is_permitted(&records.state, *it, None)) {
+            if !section.to_view().iter().all(|it| caller.is_permitted(&records.state, *it, None)) {
                 omitted.push(section.name().to_owned());
                 continue;
             }
@@ -53,23 +59,30 @@ impl Handler<api::ExportConfiguration> for Admin {
 }
 
 #[compiled_here]
-impl Handler<api::ApplyConfiguration> for Admin {
-    async fn handle(&self, op: api::ApplyConfiguration) -> Result<ConfigurationPlan, AdminError> {
-        self.fingerprinter.catch_up().await?;
-        let before = self.state_for(api::ApplyConfiguration::NEEDS).await?;
+impl Handler<api::ApplyConfiguration> for Dispatcher {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        op: api::ApplyConfiguration,
+    ) -> Result<ConfigurationPlan, AdminError> {
+        let admin = &self.admin(caller);
+        admin.fingerprinter.catch_up().await?;
+        let before = admin.state_for(api::ApplyConfiguration::NEEDS).await?;
         // Also without a change: a plan tells whether a secret is the stored one.
         for section in op.body.configuration.keys().flat_map(|name| Section::named(name)) {
             for permission in section.to_view().iter().chain(section.to_edit()) {
-                before.check_permission(&self.context.actor, *permission, None)?;
+                before.check_permission(&admin.context.actor, *permission, None)?;
             }
         }
         let dictionary = names(&before)?;
         let resolved = Resolved::of(&before, &dictionary, op.body)?;
         let configuration = &resolved.wanted.configuration;
-        let live = Self { is_applying_file: true, ..self.clone() };
-        let (admin, draft) = live.with_draft(before.clone())?;
+        let mut live = caller.clone();
+        live.is_applying_file = true;
+        let (drafting, draft) = live.with_draft(before.clone())?;
+        let drafting = self.admin(&drafting);
         let planner = Planner {
-            admin: &admin,
+            admin: &drafting,
             draft: &draft,
             dictionary: &dictionary,
             wanted: &resolved.wanted,
@@ -79,10 +92,10 @@ impl Handler<api::ApplyConfiguration> for Admin {
         for planned in &mut plan.changes {
             planned.widens_access = widening::of(&change, planned)?;
         }
-        let comparison = Comparison::new(&self.keys, &dictionary, &change, &resolved.wanted)?;
+        let comparison = Comparison::new(&admin.keys, &dictionary, &change, &resolved.wanted)?;
         plan.digest = saved_plan::digest(&comparison.before, &resolved.wanted, &plan.changes)?;
         saved_plan::check(&resolved.wanted, &plan)?;
-        comparison.mark_conflicts(&self.cluster, &mut plan.changes, events).await?;
+        comparison.mark_conflicts(&admin.cluster, &mut plan.changes, events).await?;
         if !op.query.dry_run {
             conflict::refuse(&plan.changes)?;
         }
@@ -95,15 +108,15 @@ impl Handler<api::ApplyConfiguration> for Admin {
         plan.warnings = [
             resolved.warnings.clone(),
             warning::of_unapplied(&change.after, configuration),
-            warning::of_applications(&admin, &change, configuration, &plan.changes).await?,
-            warning::of_sources(self, &change, &plan.changes).await,
+            warning::of_applications(&drafting, &change, configuration, &plan.changes).await?,
+            warning::of_sources(admin, &change, &plan.changes).await,
             setting::warnings(change.before, change.after).await?,
         ]
         .concat();
         if op.query.dry_run {
             return Ok(plan);
         }
-        self.commit(&draft, file).await?;
+        admin.commit(&draft, file).await?;
         Ok(plan)
     }
 

@@ -6,6 +6,9 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
+use watchword_admin_kit::AdminError;
+use watchword_admin_kit::caller::draft::Draft;
+use watchword_admin_kit::group::name_check::group_not_found;
 use watchword_api::{
     Configuration, ConfigurationAction, ConfigurationChange, ConfigurationPlan,
     ConfigurationRecord, ConfigurationSpec, FurtherError, InvalidRequest,
@@ -15,10 +18,9 @@ use watchword_core::state::State;
 use watchword_radius::dictionary::Dictionary;
 
 use super::document;
-use super::section::{POSITION, Records, Section};
-use crate::client::allowed_groups::group_not_found;
-use crate::draft::Draft;
-use crate::{Admin, AdminError};
+use super::section::provider::POSITION;
+use super::section::{Records, Section};
+use crate::Admin;
 
 const FURTHER_ERRORS_MAX: usize = 99;
 

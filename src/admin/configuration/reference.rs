@@ -1,11 +1,11 @@
 //! Finds the places in a record at which it names groups, and those at which nothing would mean everybody.
 
 use serde_json::Value;
+use watchword_admin_kit::AdminError;
+use watchword_domain_applications::client::reply_rule::{join_rule, split_rule};
 use watchword_radius::dictionary::Dictionary;
 
 use super::section::Section;
-use crate::AdminError;
-use crate::client::reply_rule::{join_rule, split_rule};
 
 /// The values at `path`, in which `*` stands for each item of a list.
 pub(super) fn select<'a>(value: &'a mut Value, path: &str) -> Vec<&'a mut Value> {

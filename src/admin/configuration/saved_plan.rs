@@ -4,11 +4,11 @@
 
 use data_encoding::HEXLOWER;
 use serde_json::json;
+use watchword_admin_kit::AdminError;
 use watchword_api::{ConfigurationChange, ConfigurationPlan, ConfigurationSpec};
 use watchword_core::mutant::Mutant;
 
 use super::section::{Records, Section};
-use crate::AdminError;
 
 /// Covers the request and each record that it changes, as that is `before`. These decide the result. The
 /// digest has a key, because it also covers their secrets.

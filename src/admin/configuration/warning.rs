@@ -1,18 +1,21 @@
 //! What the commands that change one record would also tell, and a list of changed fields does not.
 
 use serde_json::Value;
+use watchword_admin_kit::AdminError;
+use watchword_admin_kit::caller::owner::Transition;
+use watchword_admin_kit::find::find_client;
+use watchword_admin_kit::group::empty_groups;
+use watchword_admin_kit::user::end_date::last_day;
 use watchword_api::{self as api, Configuration, ConfigurationChange, ExemptionExpiry};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::error_chain::chain;
 use watchword_core::state::State;
+use watchword_domain_applications::client::allowed_groups::empty_warning;
+use watchword_domain_applications::client::ineffective;
 
 use super::document;
 use super::section::Section;
-use crate::access::owner::Transition;
-use crate::client::allowed_groups::empty_warning;
-use crate::client::{find_client, ineffective};
-use crate::user::end_date::last_day;
-use crate::{Admin, AdminError};
+use crate::Admin;
 
 /// What `configuration` asks for, but `after` lacks, although that is no error.
 pub(super) fn of_unapplied(after: &State, configuration: &Configuration) -> Vec<String> {
@@ -89,7 +92,7 @@ pub(super) async fn of_applications(
     }
     for name in changed(changes, Section::Applications, &["policy.allowed_groups"]) {
         let groups = find_client(after, name)?.1.allowed_groups();
-        let warning = empty_warning(groups, &admin.empty_groups(after, groups).await?);
+        let warning = empty_warning(groups, &empty_groups(admin, after, groups).await?);
         warnings.extend(warning.map(|it| format!("application {name}: {it}")));
     }
     Ok(warnings)
@@ -105,7 +108,7 @@ pub(super) async fn of_sources(
     for name in changed(changes, Section::Sources, &["rules", "person_filter", "preset"]) {
         let source = after.source_by_name(name).filter(|(id, _)| before.linked_count(*id) > 0);
         let Some((id, source)) = source else { continue };
-        let preview = admin.sync.preview_source(before, id, source).await;
+        let preview = admin.services.sources.sync.preview_source(before, id, source).await;
         let leavers = preview
             .map_err(|error| chain(&error))
             .and_then(|preview| preview.failure.map_or(Ok(preview.left.count), Err));

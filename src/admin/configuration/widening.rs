@@ -1,16 +1,17 @@
 //! Says how a planned change widens access, so that a reviewer sees it among many changes.
 
 use ipnet::IpNet;
+use watchword_admin_kit::AdminError;
+use watchword_admin_kit::caller::owner::Transition;
+use watchword_admin_kit::find::find_user;
 use watchword_api::{ConfigurationAction, ConfigurationChange};
 use watchword_core::access::role::Grant;
 use watchword_core::client::{Client, ClientKind, PolicyRules};
 use watchword_core::group::is_weaker;
 use watchword_core::state::State;
+use watchword_domain_operations::cluster::lease::terms_at;
 
 use super::section::Section;
-use crate::access::owner::Transition;
-use crate::cluster::lease::terms_at;
-use crate::{AdminError, find_user};
 
 /// A way to widen access.
 pub(super) struct Finding {

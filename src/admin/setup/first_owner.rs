@@ -4,6 +4,9 @@
 //! an authenticator app, so that the owner has a second factor from the start.
 
 use data_encoding::BASE32_NOPAD;
+use watchword_admin_kit::access::digest;
+use watchword_admin_kit::find::find_user;
+use watchword_admin_kit::{ActorContext, AdminError, Caller, Handler, Repetition};
 use watchword_api::{
     self as api, DeviceKind, DeviceSpec, FirstOwnerSpec, FirstOwnerView, OwnerDraft, OwnerLinkView,
     UserSpec, parse_key,
@@ -15,36 +18,49 @@ use watchword_core::command::{AddFirstOwner, AddOwnerLink, AddUser};
 use watchword_core::factor::{Generator, Passcode, totp};
 use watchword_core::state::State;
 use watchword_core::{Command, Refusal};
+use watchword_domain_users::user::device::{holds, new_device};
+use watchword_domain_users::user::otpauth_uri::otpauth_uri;
+use watchword_domain_users::user::{addition, check_first_password};
 
-use crate::access::digest;
-use crate::user::otpauth_uri::otpauth_uri;
-use crate::{ActorContext, Admin, AdminError, Handler, Repetition, find_user};
+use crate::{Admin, Dispatcher};
 
 /// Random bytes of a link's code, and of the key for the authenticator app.
 const SECRET_BYTES: usize = 20;
 
 #[compiled_here]
-impl Handler<api::AddOwnerLink> for Admin {
-    async fn handle(&self, _: api::AddOwnerLink) -> Result<OwnerLinkView, AdminError> {
-        let code = BASE32_NOPAD.encode(&self.draw::<SECRET_BYTES>()?).to_ascii_lowercase();
-        self.propose(AddOwnerLink { digest: digest(&code) }.into()).await?;
-        let link = self.state().await?.setup().link.ok_or(Refusal::OwnerLinkUnknown)?;
+impl Handler<api::AddOwnerLink> for Dispatcher {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        _: api::AddOwnerLink,
+    ) -> Result<OwnerLinkView, AdminError> {
+        let code = BASE32_NOPAD.encode(&caller.draw::<SECRET_BYTES>()?).to_ascii_lowercase();
+        caller.propose(AddOwnerLink { digest: digest(&code) }.into()).await?;
+        let link = caller.state().await?.setup().link.ok_or(Refusal::OwnerLinkUnknown)?;
         Ok(OwnerLinkView { code, expires: clock::rfc3339(link.until) })
     }
 }
 
 /// The console's sign-in page asks this, so it must not wait for other nodes.
 #[compiled_here]
-impl Handler<api::ShowFirstOwner> for Admin {
-    async fn handle(&self, _: api::ShowFirstOwner) -> Result<FirstOwnerView, AdminError> {
-        Ok(FirstOwnerView { exists: self.cluster.look(State::has_owner) })
+impl Handler<api::ShowFirstOwner> for Dispatcher {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        _: api::ShowFirstOwner,
+    ) -> Result<FirstOwnerView, AdminError> {
+        Ok(FirstOwnerView { exists: caller.cluster.look(State::has_owner) })
     }
 }
 
 #[compiled_here]
-impl Handler<api::DraftFirstOwner> for Admin {
-    async fn handle(&self, op: api::DraftFirstOwner) -> Result<OwnerDraft, AdminError> {
-        let state = self.state().await?;
+impl Handler<api::DraftFirstOwner> for Dispatcher {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        op: api::DraftFirstOwner,
+    ) -> Result<OwnerDraft, AdminError> {
+        let state = caller.state().await?;
         state.check_owner_link(&digest(&op.body.code), clock::now())?;
         let key = match &op.body.key {
             Some(key) => parse_key(key)?.to_vec(),
@@ -64,17 +80,18 @@ impl Handler<api::DraftFirstOwner> for Admin {
 }
 
 #[compiled_here]
-impl Handler<api::AddFirstOwner> for Admin {
-    async fn handle(&self, op: api::AddFirstOwner) -> Result<(), AdminError> {
+impl Handler<api::AddFirstOwner> for Dispatcher {
+    async fn handle(&self, caller: &Caller, op: api::AddFirstOwner) -> Result<(), AdminError> {
+        let admin = &self.admin(caller);
         let spec = op.body;
         // The holder of the link has no rights yet, so the node acts, for that address.
-        let context = ActorContext::new(Actor::Node(self.node()), &self.context.from, None);
-        let node = self.with_context(context);
+        let context = ActorContext::new(Actor::Node(admin.node()), &admin.context.from, None);
+        let node = admin.with_context(context);
         match node.add_first_owner(&spec).await {
             Ok(()) => node.adopt_address(&spec.origin).await,
             // The first of two clicks has won.
             Err(AdminError::Refused(Refusal::OwnerExists))
-                if self.has_made_owner(&spec).await? => {}
+                if admin.has_made_owner(&spec).await? => {}
             Err(error) => return Err(error),
         }
         Ok(())
@@ -96,12 +113,12 @@ impl Admin {
             return Err(AdminError::field("password", reason));
         }
         let token = token_of(spec);
-        let (device, key) = self.new_device(&token)?;
+        let (device, key) = new_device(self, &token)?;
         check_passcode(&state, &token, &key, &spec.passcode)?;
         let (username, password) = (spec.username.clone(), Some(spec.password.clone()));
         let user = UserSpec { username, password, ..UserSpec::default() };
-        self.check_first_password(&user).await?;
-        let user: AddUser = match self.addition(&state, user, vec![device], false).await {
+        check_first_password(self, &user).await?;
+        let user: AddUser = match addition(self, &state, user, vec![device], false).await {
             Ok((_, Command::AddUser(user))) => user,
             Ok(_) => return Err(AdminError::UnexpectedResult),
             Err(error) => return Err(beside_field(error)),
@@ -114,7 +131,7 @@ impl Admin {
         let state = self.state().await?;
         let Ok((id, user)) = find_user(&state, &spec.username) else { return Ok(false) };
         // A stranger must not learn that the name exists, so a malformed key is no other answer.
-        let holds = || self.holds(&state, user, token_of(spec)).unwrap_or(false);
+        let holds = || holds(self, &state, user, token_of(spec)).unwrap_or(false);
         Ok(!state.grants(id).is_empty() && holds())
     }
 
@@ -122,7 +139,7 @@ impl Admin {
     /// says so if there is none, so a failure here must not hide that the owner exists.
     async fn adopt_address(&self, origin: &str) {
         let has_address = self.cluster.look(|state| !state.settings().app_url().is_empty());
-        if origin.is_empty() || has_address || self.is_console_apart {
+        if origin.is_empty() || has_address || self.host.is_console_apart {
             return;
         }
         let changes = [("app.url".to_owned(), Some(origin.to_owned()))].into();

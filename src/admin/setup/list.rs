@@ -1,12 +1,13 @@
 //! The set-up list. A step is done when it has worked, not when its form is saved.
 
-use watchword_api::SetupStepState::{Begun, Done, Open};
-use watchword_api::{self as api, ReasonCode, SetupList, SetupStep, SetupStepKind, SetupStepState};
+use watchword_admin_kit::address::public_host;
+use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_api::SetupStepState::{self, Begun, Done, Open};
+use watchword_api::{self as api, ReasonCode, SetupList, SetupStep, SetupStepKind};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
-use watchword_base::error_chain::chain;
 use watchword_core::client::{CONSOLE, FOR_EVER, PORTAL};
-use watchword_core::command::{NoteMailTest, ShowSetupList};
+use watchword_core::command::ShowSetupList;
 use watchword_core::id::ClientId;
 use watchword_core::login::attempt::{Asker, Attempt, Verdict};
 use watchword_core::provider::Medium;
@@ -15,8 +16,7 @@ use watchword_core::time::DAY_MS;
 use watchword_core::user::device::PhoneOrigin;
 use watchword_keys::certificate::CertificateOrigin;
 
-use crate::https::public_host;
-use crate::{Admin, AdminError, Handler};
+use crate::{Admin, Dispatcher};
 
 /// How many attempts or devices a step reads at most, so that its time does not grow with the cluster.
 const READ_MAX: usize = 5_000;
@@ -24,17 +24,18 @@ const READ_MAX: usize = 5_000;
 type Progress = (SetupStepState, String);
 
 #[compiled_here]
-impl Handler<api::ShowSetup> for Admin {
-    async fn handle(&self, _: api::ShowSetup) -> Result<SetupList, AdminError> {
-        let state = self.state_for(api::ShowSetup::NEEDS).await?;
+impl Handler<api::ShowSetup> for Dispatcher {
+    async fn handle(&self, caller: &Caller, _: api::ShowSetup) -> Result<SetupList, AdminError> {
+        let admin = &self.admin(caller);
+        let state = admin.state_for(api::ShowSetup::NEEDS).await?;
         let steps = [
-            (SetupStepKind::Certificate, self.certificate_step(&state).await),
+            (SetupStepKind::Certificate, admin.certificate_step(&state).await),
             (SetupStepKind::Directory, directory(&state)),
             (SetupStepKind::Mail, mail(&state)),
             (SetupStepKind::People, people(&state)),
             (SetupStepKind::Application, application(&state)),
             (SetupStepKind::SignIn, sign_in(&state)),
-            (SetupStepKind::Nodes, self.nodes_step(&state)),
+            (SetupStepKind::Nodes, admin.nodes_step(&state)),
             (SetupStepKind::Backups, backups(&state)),
         ];
         let more_steps = [
@@ -56,23 +57,13 @@ impl Handler<api::ShowSetup> for Admin {
 }
 
 #[compiled_here]
-impl Handler<api::EditSetup> for Admin {
-    async fn handle(&self, op: api::EditSetup) -> Result<(), AdminError> {
-        self.propose(ShowSetupList { is_shown: op.body.is_shown }.into()).await
+impl Handler<api::EditSetup> for Dispatcher {
+    async fn handle(&self, caller: &Caller, op: api::EditSetup) -> Result<(), AdminError> {
+        caller.propose(ShowSetupList { is_shown: op.body.is_shown }.into()).await
     }
 }
 
 impl Admin {
-    /// Records that a mail server has accepted a test mail. The test has worked even if this fails.
-    pub(crate) async fn note_mail_test(&self) {
-        let command = NoteMailTest.into();
-        if self.cluster.look(|state| state.check_level(&command)).is_ok()
-            && let Err(error) = self.replica.propose_alone(command).await
-        {
-            tracing::warn!(error = chain(&error), "cannot record that the test mail was accepted");
-        }
-    }
-
     async fn certificate_step(&self, state: &State) -> Progress {
         let address = state.settings().app_url();
         let Some(host) = public_host(state) else {
@@ -81,7 +72,7 @@ impl Admin {
                 "Invitations and the Watchword app require an HTTPS public URL.".to_owned(),
             );
         };
-        let shown = self.shown.iter().find(|(section, _)| *section == "https");
+        let shown = self.host.certificates.iter().find(|(section, _)| *section == "https");
         let shown = shown.filter(|(_, it)| it.origin() != CertificateOrigin::SelfSigned);
         let order = &state.https().order;
         match (shown, &order.failure) {
@@ -117,9 +108,10 @@ impl Admin {
     /// The port of the public URL, if it is not this node's own and nothing listens there.
     async fn closed_port(&self, state: &State, host: &str) -> Option<u16> {
         let port = url::Url::parse(&state.settings().app_url()).ok()?.port_or_known_default()?;
-        let is_own =
-            !self.is_console_apart && self.api_address.is_some_and(|own| own.port() == port);
-        let is_open = is_own || self.public_port.is_open(&self.reach.deliveries, host, port).await;
+        let is_own = !self.host.is_console_apart
+            && self.host.api_address.is_some_and(|own| own.port() == port);
+        let is_open =
+            is_own || self.services.public_port.is_open(&self.reach.deliveries, host, port).await;
         (!is_open).then_some(port)
     }
 

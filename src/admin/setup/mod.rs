@@ -1,8 +1,6 @@
 //! The first steps with a new cluster.
 
+mod directory;
 mod first_owner;
-mod list;
-mod public_port;
-
-pub(crate) use list::has_alert_recipients;
-pub(crate) use public_port::PublicPort;
+pub(crate) mod list;
+pub(crate) mod public_port;

@@ -14,6 +14,7 @@ pub const PASSPHRASE_BYTES_MIN: usize = 8;
 
 operations! {
     tag: "Nodes";
+    service: Backups;
 
     /// Show the schedule of backups, and the latest backup of each node.
     ShowBackups: GET "/backup/schedule" {

@@ -8,6 +8,7 @@ use crate::wire::Json;
 
 operations! {
     tag: "Nodes";
+    service: Nodes;
 
     /// Estimate how many logins a second the cluster can take, and find its busiest minute.
     ShowHeadroom: GET "/headroom" {

@@ -12,6 +12,7 @@ use crate::wire::{Json, NoContent};
 
 operations! {
     tag: "Nodes";
+    service: Nodes;
 
     /// Show which sites may go on alone, and which are alone.
     ShowLeases: GET "/leases" {

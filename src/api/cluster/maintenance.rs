@@ -11,9 +11,11 @@ use crate::wire::{Download, Json};
 
 operations! {
     tag: "Nodes";
+    service: Nodes;
 
     /// Take a backup.
     TakeBackup: POST "/backup" {
+        service: Backups,
         audience: Needs(BackUp),
         influence: Secrets,
         body: Json<BackupSpec>,
@@ -22,6 +24,7 @@ operations! {
 
     /// Download the part of the audit and sign-in logs that begins with a record, encrypted for backups.
     DownloadLogSegment: GET "/backup/logs/{first}" {
+        service: Backups,
         audience: Needs(BackUp),
         path: { first: u64 },
         answer: Download,

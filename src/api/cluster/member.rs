@@ -14,6 +14,7 @@ use crate::{Advice, Remedy};
 
 operations! {
     tag: "Nodes";
+    service: Nodes;
 
     /// List nodes.
     ListMembers: GET "/members" {

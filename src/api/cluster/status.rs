@@ -12,9 +12,11 @@ use crate::{AlertCode, AlertView, LeasesView, SurvivalView};
 
 operations! {
     tag: "Nodes";
+    service: Nodes;
 
     /// Show the status of this node and the cluster.
     ShowStatus: GET "/status" {
+        service: Overall,
         audience: Needs(SeeNodes),
         answer: Json<StatusView>,
     }

@@ -9,6 +9,7 @@ use crate::wire::{Items, Json, NoContent};
 
 operations! {
     tag: "Gateways";
+    service: Gateways;
 
     /// List a user's connections at applications that use Disconnect, the latest first.
     ListConnections: GET "/users/{user}/connections" {

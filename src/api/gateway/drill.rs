@@ -14,6 +14,7 @@ const SLOW_FAILOVER_SECONDS: u64 = 30;
 
 operations! {
     tag: "Gateways";
+    service: Gateways;
 
     /// Start a failover drill: one node or site ignores RADIUS sign-ins for a set time.
     StartDrill: POST "/drills" {

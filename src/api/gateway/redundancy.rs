@@ -14,6 +14,7 @@ const NAMED_MAX: usize = 5;
 
 operations! {
     tag: "Gateways";
+    service: Gateways;
 
     /// List the RADIUS gateways, and the nodes at which each was seen.
     ListGateways: GET "/gateways" {

@@ -13,6 +13,7 @@ use crate::wire::{Items, Json};
 
 operations! {
     tag: "Records";
+    service: Logs;
 
     /// List logins, or follow them.
     ListAttempts: GET "/attempts" {

@@ -12,6 +12,7 @@ use crate::wire::{Items, Json};
 
 operations! {
     tag: "Records";
+    service: Logs;
 
     /// List changes, or follow them.
     ListChanges: GET "/events" {

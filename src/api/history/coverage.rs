@@ -9,6 +9,7 @@ use crate::{AllowedMethods, PasskeyGrade, TextOf};
 
 operations! {
     tag: "Reports";
+    service: Search;
 
     /// Count the users who have a second factor that an application takes, or would take.
     CountCoverage: GET "/reports/coverage" {

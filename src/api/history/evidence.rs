@@ -9,6 +9,7 @@ use crate::{DrillView, IntegrityView, PeriodReport};
 
 operations! {
     tag: "Reports";
+    service: Reports;
 
     /// Show the evidence for a period: coverage, administrators, exemptions, bypasses, passes, drills and
     /// the verification of the logs. The caller must be able to see all of these, as an auditor can.

@@ -15,6 +15,7 @@ pub const IMPACT_DAYS: u64 = 30;
 
 operations! {
     tag: "Reports";
+    service: Previews;
 
     /// Preview a change to an application on the sign-ins of the last 30 days. Nothing is saved.
     PreviewApplicationEdit: POST "/applications/{name}/impact" {

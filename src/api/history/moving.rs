@@ -9,6 +9,7 @@ use crate::wire::Json;
 
 operations! {
     tag: "Reports";
+    service: Applications;
 
     /// Show who has moved, and who still depends on the old server.
     ShowMove: GET "/reports/move" {

@@ -12,6 +12,7 @@ use crate::{DeviceType, ReasonCode};
 
 operations! {
     tag: "Reports";
+    service: Reports;
 
     /// Count the sign-ins of a period by day, application and method, with distinct users and coverage.
     ShowPeriodReport: GET "/reports/period" {

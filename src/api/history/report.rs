@@ -12,6 +12,7 @@ use crate::{ProviderReport, UserStatus};
 
 operations! {
     tag: "Reports";
+    service: Overall;
 
     /// List what needs attention.
     ListAlerts: GET "/alerts" {
@@ -29,12 +30,14 @@ operations! {
 
     /// Count users by status and group.
     CountPeople: GET "/reports/people" {
+        service: Search,
         audience: Needs(SeeUsers),
         answer: Json<PeopleReport>,
     }
 
     /// Count logins by period, method, reason and country.
     CountLogins: GET "/reports/logins" {
+        service: Reports,
         audience: Needs(SeeLogins),
         query: UsageQuery,
         answer: Json<UsageReport>,

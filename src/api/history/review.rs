@@ -11,6 +11,7 @@ use crate::{AuditView, DryRun};
 
 operations! {
     tag: "Records";
+    service: Overall;
 
     /// Show what somebody has changed, what is still in effect, and what has depended on it.
     ReviewChanges: GET "/events/review" {

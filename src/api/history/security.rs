@@ -13,6 +13,7 @@ pub const SECURITY_CHECK_DAYS: u64 = 30;
 
 operations! {
     tag: "Reports";
+    service: Overall;
 
     /// List every way to sign in without MFA, and recommend stricter settings.
     CheckSecurity: GET "/security-check" {

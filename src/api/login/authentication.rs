@@ -15,6 +15,7 @@ use crate::wire::{Created, Json};
 
 operations! {
     tag: "Authentications";
+    service: SignIns;
 
     /// Authenticate a user.
     Authenticate: POST "/authentications" {

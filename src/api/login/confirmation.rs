@@ -11,6 +11,7 @@ use crate::{LoginStep, ReasonCode, Wait};
 
 operations! {
     tag: "Authentications";
+    service: SignIns;
 
     /// Have a user confirm an event, such as a payment.
     RequestConfirmation: POST "/confirmations" {

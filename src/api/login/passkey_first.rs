@@ -10,6 +10,7 @@ use crate::{PasskeyRequest, PasskeySignature, SignedIn};
 
 operations! {
     tag: "Sessions";
+    service: Sessions;
 
     /// Get a question with which a sign-in page offers passkeys.
     ShowPasskeyOffer: GET "/sessions/passkey" {

@@ -8,6 +8,7 @@ use crate::wire::{Json, NoContent};
 
 operations! {
     tag: "Authentications";
+    service: SignIns;
 
     /// Show what a sign-in page can offer a user. For applications that check passwords themselves.
     ShowChoices: GET "/choices" {

@@ -9,6 +9,7 @@ use crate::{BrowserView, NoFields};
 
 operations! {
     tag: "Sessions";
+    service: Sessions;
 
     /// Have the browser remembered, within a minute after a sign-in with a second factor.
     RememberOwnBrowser: POST "/account/browsers" {

@@ -18,6 +18,7 @@ pub const CONSOLE_CODE_MARK: &str = "wws_code_";
 
 operations! {
     tag: "Sessions";
+    service: Sessions;
 
     /// Sign in with a password and a second factor.
     CreateSession: POST "/sessions" {

@@ -9,6 +9,7 @@ use crate::wire::Json;
 
 operations! {
     tag: "Authentications";
+    service: SignIns;
 
     /// Try a login, step by step.
     TryLogin: POST "/test" {

@@ -17,6 +17,7 @@ pub const PORTAL_PAGE: &str = "/MultiFactorAuth/";
 
 operations! {
     tag: "Own account";
+    service: SelfService;
 
     /// Show how the portal looks.
     ShowPortal: GET "/portal" {

@@ -8,6 +8,7 @@ use crate::wire::{Created, Json, NoContent};
 
 operations! {
     tag: "Own account";
+    service: SelfService;
 
     /// Make recovery codes that do not count yet.
     DraftOwnCodes: POST "/account/code-drafts" {

@@ -8,6 +8,7 @@ use crate::wire::Json;
 
 operations! {
     tag: "Own account";
+    service: SelfService;
 
     /// Show what the link in a notice is about, and what an objection would do.
     PreviewDispute: POST "/objections/preview" {

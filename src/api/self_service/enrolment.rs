@@ -11,6 +11,7 @@ use crate::{LoginView, PasskeySignature, ReasonCode, Wait};
 
 operations! {
     tag: "Own account";
+    service: SelfService;
 
     /// Begin to add a method.
     BeginEnrolment: POST "/account/enrolments" {

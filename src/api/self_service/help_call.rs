@@ -8,6 +8,7 @@ use crate::wire::Json;
 
 operations! {
     tag: "Own account";
+    service: SelfService;
 
     /// Enter the number that the help desk has read out, after verifying with a passkey.
     ConfirmOwnCall: POST "/account/verification" {

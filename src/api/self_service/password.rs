@@ -8,6 +8,7 @@ use crate::wire::{Json, NoContent};
 
 operations! {
     tag: "Own account";
+    service: SelfService;
 
     /// Replace an expired password, in a sign-in that asks for a new one.
     RenewPassword: POST "/sessions/password" {

@@ -8,6 +8,7 @@ use crate::wire::{Download, Json};
 
 operations! {
     tag: "Applications";
+    service: Applications;
 
     /// Download the AD FS adapter as a zip file, with its configuration and without a key.
     DownloadAdapter: GET "/applications/{name}/adapter" {

@@ -10,6 +10,7 @@ use crate::wire::{Created, Items, Json, NoContent};
 
 operations! {
     tag: "Applications";
+    service: ApiKeys;
 
     /// Make a key, which is shown once.
     AddKey: POST "/applications/{name}/keys" {

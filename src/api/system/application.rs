@@ -35,6 +35,7 @@ pub const HIDDEN_SECRET: &str = "SECRET";
 
 operations! {
     tag: "Applications";
+    service: Applications;
 
     /// List applications and gateways.
     ListApplications: GET "/applications" {

@@ -11,6 +11,7 @@ use crate::{AttemptView, ClientProtocol, ClientSetup, ClientType, ClientView, Po
 
 operations! {
     tag: "Applications";
+    service: Applications;
 
     /// List the gateways and programs that the catalogue knows.
     ListCatalogue: GET "/catalogue" {
@@ -53,6 +54,7 @@ operations! {
 
     /// Show what has become of an application's requests in the last ten minutes, at all nodes.
     ShowLatestRequests: GET "/applications/{name}/requests" {
+        service: RequestLog,
         audience: Needs(SeeClients),
         path: { name: String },
         answer: Json<LatestRequests>,

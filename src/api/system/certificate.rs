@@ -12,6 +12,7 @@ pub const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
 
 operations! {
     tag: "Nodes";
+    service: Certificates;
 
     /// Show the cluster's certificate for HTTPS, and where its order stands.
     ShowCertificate: GET "/certificate" {

@@ -12,6 +12,7 @@ pub const PREVIEW_SCOPE_DEFAULT: &str = "openid profile email groups";
 
 operations! {
     tag: "Applications";
+    service: Overall;
 
     /// Show what a user's tokens, assertion or headers would contain. Nothing is issued.
     PreviewClaims: GET "/applications/{name}/claims" {

@@ -20,6 +20,7 @@ pub type Configuration = BTreeMap<String, BTreeMap<String, Value>>;
 
 operations! {
     tag: "Settings";
+    service: Overall;
 
     /// Export the configuration, without its secrets.
     ExportConfiguration: GET "/configuration" {

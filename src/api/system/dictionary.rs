@@ -10,6 +10,7 @@ use crate::wire::{Items, Json, NoContent};
 
 operations! {
     tag: "Settings";
+    service: Applications;
 
     /// List RADIUS dictionaries.
     ListDictionaries: GET "/dictionaries" {

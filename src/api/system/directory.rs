@@ -15,6 +15,7 @@ use crate::wire::{Created, Items, Json, NoContent};
 
 operations! {
     tag: "Directories";
+    service: Directories;
 
     /// List directories.
     ListDirectories: GET "/directories" {

@@ -12,6 +12,7 @@ use crate::wire::{Items, Json, NoContent};
 
 operations! {
     tag: "Directories";
+    service: Directories;
 
     /// Find the servers of a domain, and check their certificates.
     DiscoverDirectory: POST "/directory-discoveries" {
@@ -33,6 +34,7 @@ operations! {
 
     /// Have the portal and the console check passwords in a directory.
     UseDirectoryForSignIn: POST "/directories/{name}/sign-in" {
+        service: Overall,
         audience: Needs(EditClients),
         also: EditAdministrators,
         influence: Everybody,

@@ -29,6 +29,7 @@ pub const MAIL_KINDS: [(&str, &str); 16] = [
 
 operations! {
     tag: "Settings";
+    service: Emails;
 
     /// Show a mail, such as `invitation`, as it would go out now.
     PreviewMail: GET "/mails/{kind}" {

@@ -10,6 +10,7 @@ use crate::wire::{Items, Json, NoContent};
 
 operations! {
     tag: "Applications";
+    service: Policies;
 
     /// List attestation roots.
     ListPasskeyRoots: GET "/passkey-roots" {

@@ -19,6 +19,7 @@ const MONTHS: [&str; 12] =
 
 operations! {
     tag: "Applications";
+    service: Policies;
 
     /// List shared policies.
     ListPolicies: GET "/policies" {

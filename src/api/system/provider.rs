@@ -13,6 +13,7 @@ use crate::wire::{Items, Json, NoContent};
 
 operations! {
     tag: "Providers";
+    service: Providers;
 
     /// List providers of SMS, calls, pushes and mail.
     ListProviders: GET "/providers" {

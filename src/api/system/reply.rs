@@ -10,6 +10,7 @@ use crate::wire::{Items, Json, NoContent};
 
 operations! {
     tag: "Applications";
+    service: Applications;
 
     /// List the reply attributes of an application.
     ListReplyAttributes: GET "/applications/{name}/reply" {

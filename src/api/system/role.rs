@@ -12,6 +12,7 @@ use crate::wire::{Items, Json, NoContent};
 
 operations! {
     tag: "Administrators";
+    service: Roles;
 
     /// List roles and what they allow.
     ListRoles: GET "/roles" {

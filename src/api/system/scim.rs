@@ -50,6 +50,7 @@ pub const SCIM_ENTERPRISE_PATHS: &[&str] =
 
 operations! {
     tag: "SCIM";
+    service: Scim;
 
     /// Add a source whose people a SCIM client sends; its token is shown once.
     AddScimSource: POST "/scim/sources" {

@@ -13,6 +13,7 @@ use crate::wire::{Items, Json};
 
 operations! {
     tag: "Settings";
+    service: ClusterSettings;
 
     /// List settings.
     ListSettings: GET "/settings" {

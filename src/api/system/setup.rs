@@ -12,6 +12,7 @@ pub const OWNER_LINK_PATH: &str = "/admin/first-owner?code=";
 
 operations! {
     tag: "Set-up";
+    service: Overall;
 
     /// Make the link for the first owner, in place of an earlier one.
     AddOwnerLink: POST "/first-owner/link" {

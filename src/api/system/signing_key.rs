@@ -9,6 +9,7 @@ use crate::wire::{Created, Items, Json, NoContent};
 
 operations! {
     tag: "Applications";
+    service: Applications;
 
     /// List the keys that sign for web applications.
     ListSigningKeys: GET "/signing-keys" {

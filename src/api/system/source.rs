@@ -14,6 +14,7 @@ use crate::{RunView, UserView, Versioned};
 
 operations! {
     tag: "Synchronisation";
+    service: Sources;
 
     /// List the sources of people.
     ListSources: GET "/sources" {
@@ -58,6 +59,7 @@ operations! {
 
     /// Unlink a user from the source, and keep the user.
     UnlinkUser: DELETE "/users/{user}/source" {
+        service: Users,
         audience: Needs(EditDirectories),
         also: EditUsers,
         influence: NamedUsers,

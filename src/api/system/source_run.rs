@@ -9,6 +9,7 @@ use crate::{SourceEdit, SourceView};
 
 operations! {
     tag: "Synchronisation";
+    service: Sources;
 
     /// Show whom a run would add, change or disable.
     PreviewSource: POST "/sources/{name}/preview" {

@@ -11,6 +11,7 @@ use crate::wire::Items;
 
 operations! {
     tag: "Users";
+    service: Users;
 
     /// Show what a sign-in of a user would need now, for each application.
     ShowUserAccess: GET "/users/{user}/access" {

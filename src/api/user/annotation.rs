@@ -9,6 +9,7 @@ use crate::wire::Json;
 
 operations! {
     tag: "Users";
+    service: Users;
 
     /// Add a note to a user. Only administrators see it.
     AddNote: POST "/users/{user}/notes" {

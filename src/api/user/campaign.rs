@@ -16,6 +16,7 @@ pub const LETTERS_MAX: usize = 500;
 
 operations! {
     tag: "Campaigns";
+    service: Campaigns;
 
     /// List campaigns with their progress, the earliest deadline first.
     ListCampaigns: GET "/campaigns" {

@@ -10,6 +10,7 @@ use crate::wire::{Items, Json};
 
 operations! {
     tag: "Users";
+    service: Users;
 
     /// List the deleted users who can be restored, the latest first.
     ListDeletedUsers: GET "/deleted-users" {

@@ -18,6 +18,7 @@ pub const ANSWER_LETTERS_MIN: usize = 3;
 
 operations! {
     tag: "Methods";
+    service: Users;
 
     /// List a user's methods.
     ListMethods: GET "/users/{user}/methods" {
@@ -90,6 +91,7 @@ operations! {
 
     /// Send an SMS to a user's phone, or call it.
     TestPhone: POST "/methods/{id}/test" {
+        service: Providers,
         audience: Needs(HelpUsers),
         influence: NamedUsers,
         slow: true,

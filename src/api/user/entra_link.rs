@@ -8,6 +8,7 @@ use crate::wire::{Items, Json, NoContent};
 
 operations! {
     tag: "Users";
+    service: Users;
 
     /// List the accounts in Entra for which a user shows the second factor.
     ListEntraAccounts: GET "/users/{user}/entra-accounts" {

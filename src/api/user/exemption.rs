@@ -10,6 +10,7 @@ use crate::wire::{Items, Json, NoContent};
 
 operations! {
     tag: "Users";
+    service: Users;
 
     /// List the exemptions of single users.
     ListUserExemptions: GET "/exemptions" {

@@ -11,6 +11,7 @@ use crate::{EntryName, GrantView, Page, Paged, RoleFilter, SourceType};
 
 operations! {
     tag: "Groups";
+    service: Groups;
 
     /// List groups, or search them.
     ListGroups: GET "/groups" {

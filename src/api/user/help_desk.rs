@@ -11,6 +11,7 @@ use crate::{ConfirmationView, NoFields, UserView, Wait};
 
 operations! {
     tag: "Users";
+    service: Users;
 
     /// Refuse every login of a user.
     BlockUser: POST "/users/{user}/block" {
@@ -83,6 +84,7 @@ operations! {
 
     /// Sign a user out everywhere.
     EndSessions: DELETE "/users/{user}/sessions" {
+        service: Sessions,
         audience: Needs(HelpUsers),
         influence: NamedUsers,
         path: { user: String },
@@ -91,6 +93,7 @@ operations! {
 
     /// Ask in the app whether the user is the one who calls.
     VerifyCaller: POST "/users/{user}/verifications" {
+        service: SignIns,
         audience: Needs(HelpUsers),
         influence: NamedUsers,
         path: { user: String },
@@ -100,6 +103,7 @@ operations! {
 
     /// Verify a caller by a passcode, an SMS or a call.
     VerifyByMethod: POST "/users/{user}/method-verifications" {
+        service: SignIns,
         audience: Needs(HelpUsers),
         influence: NamedUsers,
         path: { user: String },
@@ -109,6 +113,7 @@ operations! {
 
     /// Show the state of a verification, and wait for the user.
     ShowVerification: GET "/users/{user}/verifications/{id}" {
+        service: SignIns,
         id: "verification",
         audience: Needs(HelpUsers),
         path: { user: String, id: String },

@@ -12,6 +12,7 @@ pub const BATCH_ROWS_MAX: usize = 1_000;
 
 operations! {
     tag: "Users";
+    service: Users;
 
     /// Add up to 1,000 users, each with a result.
     ImportUsers: POST "/import" {

@@ -10,6 +10,7 @@ use crate::wire::{Created, Json, NoContent};
 
 operations! {
     tag: "Methods";
+    service: Users;
 
     /// Invite a user to set up a sign-in method.
     InviteUser: POST "/users/{user}/enrolments" {
@@ -39,6 +40,7 @@ operations! {
 
     /// Email an invitation to a user who has entered the password in the portal, and has never enrolled.
     RequestInvitation: POST "/invitations/request" {
+        service: SelfService,
         audience: Anybody,
         influence: Caller,
         body: Json<InvitationRequest>,

@@ -18,6 +18,7 @@ pub const JOB_PAGE_ROWS: usize = 50;
 
 operations! {
     tag: "Users";
+    service: Jobs;
 
     /// Prepare an import of a whole CSV file. Its rows then show what would be stored.
     PrepareImport: POST "/jobs/imports" {

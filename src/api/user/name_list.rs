@@ -12,6 +12,7 @@ pub const LISTED_NAMES_MAX: usize = 5_000;
 
 operations! {
     tag: "Users";
+    service: Search;
 
     /// Find the users in a list of usernames, email addresses or full names.
     MatchUsers: POST "/user-matches" {

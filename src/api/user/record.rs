@@ -18,9 +18,11 @@ use crate::{
 
 operations! {
     tag: "Users";
+    service: Users;
 
     /// List users, or search them.
     ListUsers: GET "/users" {
+        service: Search,
         audience: Needs(SeeUsers),
         query: UserFilter,
         answer: Page<UserView>,
@@ -70,6 +72,7 @@ operations! {
 
     /// Read all that is known of a person.
     ShowPersonalData: GET "/users/{user}/data" {
+        service: Overall,
         id: "personal_data",
         audience: Needs(EditUsers),
         path: { user: String },

@@ -12,6 +12,7 @@ use crate::{NoFields, Wait};
 
 operations! {
     tag: "Users";
+    service: Recovery;
 
     /// Issue a temporary access pass, in place of an earlier one.
     IssueAccessPass: POST "/users/{user}/access-pass" {

@@ -12,6 +12,7 @@ use crate::{DeviceSpec, DeviceView, DryRun, Page, PageQuery, Paged, RowOutcome};
 
 operations! {
     tag: "Methods";
+    service: Users;
 
     /// List tokens that nobody has.
     ListStock: GET "/stock" {

@@ -14,6 +14,7 @@ pub const IMPORT_FILES_MAX: usize = 100_000;
 
 operations! {
     tag: "Methods";
+    service: Users;
 
     /// Import the tokens of a file. The node recognises its format, and checks all of it first.
     ImportTokenFiles: POST "/token-imports" {

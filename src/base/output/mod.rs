@@ -7,7 +7,7 @@
 //! | way out | function | applied in |
 //! |---|---|---|
 //! | terminal, log lines | [`escaped`] | `cli/terminal/`, `node/logging.rs` |
-//! | JSON on the terminal, in the log and to syslog | [`json`] | the same, and `admin/history/syslog.rs` |
+//! | JSON on the terminal, in the log and to syslog | [`json`] | the same, and `domain/logs/syslog.rs` |
 //! | spreadsheets | [`csv::write`] | the command line and the console |
 //! | mail, SMS | [`plain`], [`plain_lines`] | `Deliveries::send` |
 //! | values in a message | [`fill`] | wherever a message of the settings is used |

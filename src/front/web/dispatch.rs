@@ -8,7 +8,8 @@ use axum::extract::{FromRequestParts, RawPathParams, Request, State};
 use axum::http::{Method, Response, StatusCode};
 use axum::routing::{MethodFilter, on};
 use futures::future::BoxFuture;
-use watchword_admin::{Admin, Handler};
+use watchword_admin::cluster::lease::unaware::unaware_sites;
+use watchword_admin::{Admin, Dispatch};
 use watchword_api::{
     Declaration, InvalidRequest, Operation, RequestParts, UNAWARE, Visit, visit_all,
 };
@@ -36,7 +37,7 @@ struct RouteTable(Vec<OperationRoute>);
 
 impl<O: Operation> Visit<O> for RouteTable
 where
-    Admin: Handler<O>,
+    Admin: Dispatch<O>,
 {
     fn visit(&mut self) {
         self.0.push(OperationRoute {
@@ -58,7 +59,7 @@ pub(super) fn routes(
 /// Carries an operation out, and encodes its answer.
 fn call<O: Operation>(admin: Admin, operation: O) -> Pending
 where
-    Admin: Handler<O>,
+    Admin: Dispatch<O>,
 {
     Box::pin(async move { Ok(O::write_answer(admin.call(operation).await?)?) })
 }
@@ -106,7 +107,7 @@ async fn serve(
     // A new record shuts nobody out.
     if journal::is_change(&route.declaration, &request) && response.status() != StatusCode::CREATED
     {
-        let sites = admin.unaware_sites(&route.declaration).await;
+        let sites = unaware_sites(&admin, &route.declaration).await;
         let headers = sites.iter().filter_map(|site| Some((UNAWARE, site.header().ok()?)));
         response.headers_mut().extend(headers);
     }

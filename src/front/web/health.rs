@@ -16,6 +16,11 @@ use axum::routing::get;
 use metrics::gauge;
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::runtime::Handle;
+use watchword_admin::backup::schedule::backup_gauges;
+use watchword_admin::cluster::lease::gauges::deputy_gauges;
+use watchword_admin::cluster::lease::gauges::seconds_of_closed_steps;
+use watchword_admin::cluster::member;
+use watchword_admin::cluster::status::disk_size_bytes;
 
 use super::browser::for_browsers;
 use super::metric_help::with_help;
@@ -51,7 +56,7 @@ impl Monitored {
 
     fn disk_size_bytes(&self) -> Option<u64> {
         match self {
-            Self::Full(admin) => admin.disk_size_bytes(),
+            Self::Full(admin) => disk_size_bytes(admin),
             Self::Witness(witness) => witness.disk_size_bytes(),
         }
     }
@@ -122,7 +127,7 @@ async fn render(State(state): State<HealthState>) -> impl IntoResponse {
     let status = state.node.status();
     record_status(&status);
     if let Monitored::Full(admin) = &state.node {
-        gauge!("watchword_odd_steps_closed_seconds").set(admin.seconds_of_closed_steps() as f64);
+        gauge!("watchword_odd_steps_closed_seconds").set(seconds_of_closed_steps(admin) as f64);
     }
     gauge!("watchword_tasks").set(Handle::current().metrics().num_alive_tasks() as f64);
     let mut text = state.recorder.render();
@@ -142,7 +147,7 @@ async fn render(State(state): State<HealthState>) -> impl IntoResponse {
         ]);
         // These end with the schedule, so they do not go through the recorder either.
         let gauge = |(name, value)| plain_gauge(name, value);
-        text.extend(admin.backup_gauges().into_iter().map(gauge));
+        text.extend(backup_gauges(admin).into_iter().map(gauge));
     }
     ([(header::CONTENT_TYPE, METRICS_TYPE)], with_help(&text))
 }
@@ -174,7 +179,7 @@ fn disk(node: &Monitored, status: &StatusView) -> String {
 fn round_trips(admin: &Admin) -> String {
     const NAME: &str = "watchword_peer_round_trip_seconds";
     let mut lines = vec![format!("# TYPE {NAME} gauge\n")];
-    for (peer, time) in admin.round_trips() {
+    for (peer, time) in member::round_trips(admin) {
         lines.push(format!("{NAME}{{peer=\"{peer}\"}} {}\n", time.as_secs_f64()));
     }
     lines.concat()
@@ -213,7 +218,7 @@ fn sources(admin: &Admin) -> String {
 
 /// Nor those of deputies, because a lease ends.
 fn deputies(admin: &Admin) -> String {
-    labelled(admin.deputy_gauges().into_iter().map(|(site, deputy, gauges)| {
+    labelled(deputy_gauges(admin).into_iter().map(|(site, deputy, gauges)| {
         (format!("site=\"{}\",deputy=\"{deputy}\"", sanitize_label_value(&site)), gauges)
     }))
 }

@@ -4,6 +4,7 @@ use std::io;
 
 use futures::future::BoxFuture;
 use tokio_rustls::StartHandshake;
+use watchword_admin::cluster::member::last_node_at;
 use watchword_admin::{Admin, AdminError};
 use watchword_api::{self as api, TokenSpec};
 use watchword_base::error_chain::chain;
@@ -37,7 +38,7 @@ impl Member {
     async fn invite(&self, request: JoinRequest) -> Result<Invitation, AdminError> {
         let address = &request.address;
         // In this order, or a late request could remove the node that the applicant has become.
-        let former = self.admin.last_node_at(address).await?;
+        let former = last_node_at(&self.admin, address).await?;
         self.peer.confirm(&request).await.map_err(AdminError::Conflict)?;
         match &former {
             Some((id, node))

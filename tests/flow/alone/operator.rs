@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+use watchword_admin::BackgroundTask;
+use watchword_admin::cluster::lease::gauges::deputy_gauges;
+use watchword_admin::cluster::lease::gauges::seconds_of_closed_steps;
 use watchword_api::{
     self as api, AlertKind, AloneSpec, AloneView, AttemptQuery, AttemptView, DryRun, LeaseState,
     LeaseView, UnawareSite,
@@ -44,7 +47,7 @@ async fn shown(node: &Scene) -> LeaseView {
 
 /// The value of a gauge of the only lease.
 async fn gauge(node: &Scene, name: &str) -> Option<u64> {
-    let (.., gauges) = node.run(async |node| node.admin.deputy_gauges()).await.remove(0);
+    let (.., gauges) = node.run(async |node| deputy_gauges(&node.admin)).await.remove(0);
     gauges.into_iter().find(|(own, _)| *own == name).map(|(_, value)| value)
 }
 
@@ -143,7 +146,7 @@ fn both_sides_say_that_a_site_is_alone_and_the_record_has_what_it_did() {
         head.set("alert.mail", "ann@example.org").await;
         allow(head, &it.deputy, terms(&[])).await;
         for node in [head, &it.deputy] {
-            node.run(async |node| drop(tokio::spawn(node.admin.send_alerts()))).await;
+            node.run(async |node| drop(tokio::spawn(node.admin.run(BackgroundTask::Alerts)))).await;
         }
         assert_eq!(change(head, &key, r#"PATCH /users/bo {"full_name": "Bo"}"#).await, []);
 
@@ -231,7 +234,7 @@ fn a_deputy_that_crashes_falls_silent_or_is_removed_says_what_that_means() {
         head.settle().await;
         assert!(shown(head).await.closed_until.is_some());
         assert!(alert(head, AlertKind::Codes).await.is_some());
-        assert!(head.run(async |node| node.admin.seconds_of_closed_steps()).await > 60);
+        assert!(head.run(async |node| seconds_of_closed_steps(&node.admin)).await > 60);
 
         it.cut().await;
         it.deputy.journal().set_full(true);

@@ -1,5 +1,6 @@
 //! What the cluster knows after a cut: guesses, frauds, and who has got in.
 
+use watchword_admin::BackgroundTask;
 use watchword_api::{self as api, Deletion};
 use watchword_auth::AppAnswer;
 use watchword_core::login::attempt::Reason;
@@ -53,7 +54,7 @@ fn syslog_gets_a_login_that_was_decided_alone_with_its_mark_and_its_real_time() 
     flow_with_deputy(async |it| {
         let server = it.head.syslog_server().await;
         for node in it.head.nodes() {
-            node.run(async |node| drop(tokio::spawn(node.admin.send_to_syslog()))).await;
+            node.run(async |node| drop(tokio::spawn(node.admin.run(BackgroundTask::Syslog)))).await;
         }
         it.cut().await;
         assert_eq!(it.at_head(it.even().await).await, Accepted);

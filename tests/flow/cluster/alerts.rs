@@ -1,5 +1,6 @@
 //! Who sends alerts, and how often.
 
+use watchword_admin::BackgroundTask;
 use watchword_api as api;
 
 use crate::harness::{Outcome as _, Question, Scene, days, flow, flow_of_three, minutes};
@@ -8,7 +9,7 @@ use crate::harness::{Outcome as _, Question, Scene, days, flow, flow_of_three, m
 async fn send_alerts(at: &Scene) {
     at.set("alert.mail", "ann@example.org").await;
     for node in at.nodes() {
-        node.run(async |node| drop(tokio::spawn(node.admin.send_alerts()))).await;
+        node.run(async |node| drop(tokio::spawn(node.admin.run(BackgroundTask::Alerts)))).await;
     }
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use fastrand::Rng;
 use tempfile::TempDir;
+use watchword_admin::{BackgroundTask, Host};
 
 use crate::harness::{Outcome as _, Scene, flow_of_three};
 
@@ -27,7 +28,8 @@ impl Run {
         self.at
             .node(node)
             .run(async move |node| {
-                drop(tokio::spawn(node.admin.with_data_dir(data_dir).send_alerts()))
+                let admin = node.admin_on(Host { data_dir: Some(data_dir), ..Host::default() });
+                drop(tokio::spawn(admin.run(BackgroundTask::Alerts)))
             })
             .await;
     }

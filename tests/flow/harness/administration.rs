@@ -1,6 +1,6 @@
 //! What an administrator does at a node, with the same types as the command line.
 
-use watchword_admin::{Admin, AdminError, Handler};
+use watchword_admin::{Admin, AdminError, Dispatch};
 use watchword_api::{
     self as api, AttemptQuery, AttemptView, BypassSpec, ClientEdit, ClientProtocol, ClientSpec,
     ClientView, CodesSpec, DeviceView, DryRun, Operation, PinSpec, PolicyChange, QuestionSpec,
@@ -42,7 +42,7 @@ impl Scene {
     /// Carries out one operation as an administrator.
     pub(crate) async fn perform<O: Operation>(&self, operation: O) -> Result<O::Answer, AdminError>
     where
-        Admin: Handler<O>,
+        Admin: Dispatch<O>,
     {
         self.admin(async move |admin| admin.call(operation).await).await
     }

@@ -8,11 +8,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::join_all;
 use tokio::sync::oneshot;
 use tokio::task::spawn_local;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use turmoil::Sim;
+use watchword_admin::BackgroundTask;
 use watchword_cluster::{ReadError, Role, Status, recover_in_memory};
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::node::FOUNDER;
@@ -416,17 +418,24 @@ async fn software(host: Rc<Host>, ports: DisconnectPorts) -> turmoil::Result {
         tokio::join!(
             concluding,
             logins.clone().record_incomplete(stop.clone()),
-            admin.clone().synchronise(stop.clone()),
-            admin.clone().provide_saml_key(stop.clone()),
-            admin.fingerprinter().run(stop.clone()),
-            admin.campaigner().run(stop.clone()),
-            admin.key_owner_lookup().run(stop.clone()),
-            admin.clone().send_logouts(stop.clone()),
+            join_all(TASKS.map(|task| admin.clone().run(task))),
             logins.gateways.clone().run(stop.clone()),
             admin.disconnector().with_exchange(ports.exchange(one.number)).run(stop.clone()),
-            admin.send_notices(stop.clone()),
             logins.process_sms_reports(stop)
         );
     });
     host::software(host).await
 }
+
+/// The background work of every node in a scene. A test starts what else it needs.
+const TASKS: [BackgroundTask; 9] = [
+    BackgroundTask::Sync,
+    BackgroundTask::SamlKey,
+    BackgroundTask::Fingerprints,
+    BackgroundTask::Campaigns,
+    BackgroundTask::Reminders,
+    BackgroundTask::KeyOwners,
+    BackgroundTask::Logouts,
+    BackgroundTask::LapsedGrants,
+    BackgroundTask::Notices,
+];

@@ -1,6 +1,6 @@
 //! People who have signed in.
 
-use watchword_admin::{ActorContext, Admin, AdminError, Handler};
+use watchword_admin::{ActorContext, Admin, AdminError, Dispatch};
 use watchword_api::{self as api, Operation, SignIn};
 use watchword_core::Refusal;
 
@@ -20,7 +20,7 @@ impl Scene {
         operation: O,
     ) -> Result<O::Answer, AdminError>
     where
-        Admin: Handler<O>,
+        Admin: Dispatch<O>,
     {
         let secret = secret.to_owned();
         self.admin(async move |admin| {

@@ -3,6 +3,7 @@
 use std::cell::Cell;
 use std::time::Duration;
 
+use watchword_admin::BackgroundTask;
 use watchword_api::{
     self as api, AccessRule, AccessView, AlertCode, AlertKind, ReasonCode, ResetReason,
     RestrictionCode, UnblockReason, UserAccessQuery, UserFilter, UserState, UserStatus,
@@ -142,7 +143,7 @@ fn the_user_and_the_administrators_hear_of_guesses_early_and_of_the_end_of_the_b
         let server = at.mail_server().await;
         at.set("app.url", "https://mfa.example.org").await;
         at.set("alert.mail", "ops@example.org").await;
-        at.run(async |node| drop(tokio::spawn(node.admin.send_alerts()))).await;
+        at.run(async |node| drop(tokio::spawn(node.admin.run(BackgroundTask::Alerts)))).await;
         let vpn = vpn_with_small_budget(&at).await;
         add_user(&at, "jo").await;
         at.edit_user("jo", |it| it.mail = text("jo@example.org")).await.done();

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, anyhow};
 use fastrand::Rng;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-use watchword_admin::{ActorContext, Admin, AdminError, Handler};
+use watchword_admin::{ActorContext, Admin, AdminError, Dispatch};
 use watchword_api::{self as api, Operation};
 use watchword_core::State;
 use watchword_core::access::actor::Actor;
@@ -118,7 +118,7 @@ impl World {
 
     pub(super) async fn perform<O: Operation>(&self, operation: O) -> Result<O::Answer, AdminError>
     where
-        Admin: Handler<O>,
+        Admin: Dispatch<O>,
     {
         let actor = self.actor.clone();
         let work = async move |admin: Admin| match actor {

@@ -46,7 +46,9 @@ fn show(node: &Node) -> Value {
 
 /// Trusts the authority whose certificate is in `pem`.
 fn authority(pem: &str) -> Trust {
-    Trust::Authorities(watchword_admin::parse_authorities(&[pem.to_owned()]).expect("an authority"))
+    Trust::Authorities(
+        watchword_keys::tls::parse_authorities(&[pem.to_owned()]).expect("an authority"),
+    )
 }
 
 /// The chain that a client with `trust` gets for [`NAME`]. `None`: it refuses the chain.

@@ -21,6 +21,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tonic::service::Routes;
 use turmoil::net::{TcpListener, UdpSocket};
+use watchword_admin::NodeSetup;
 use watchword_admin::{Admin, PeopleReader, with_keyring};
 use watchword_auth::{Backends, Logins, MemoryJournal, PasswordVerifierPool, PeerRequest};
 use watchword_base::clock;
@@ -72,6 +73,15 @@ pub struct Handles {
     pub logins: Logins,
     /// Its data keys.
     pub keys: Arc<Keyring>,
+}
+
+impl Handles {
+    /// Another administration of this node, as if it ran on `host`.
+    pub fn admin_on(self, host: watchword_admin::Host) -> Admin {
+        let setup = NodeSetup { host, ..NodeSetup::default() };
+        let backends = self.admin.reach.clone();
+        Admin::new(self.cluster, self.keys, backends, self.logins, setup, self.admin.stop.clone())
+    }
 }
 
 /// The identity of a node. It survives a power failure.
@@ -410,11 +420,13 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
     let logins =
         Logins::with_password_pool(cluster.clone(), keys.clone(), reach.clone(), passwords);
     let stop = CancellationToken::new();
-    let mut admin = Admin::new(cluster.clone(), keys.clone(), reach, logins.clone(), stop)
-        .with_radius_addresses(vec![([0, 0, 0, 0], RADIUS).into()]);
-    if let Some(reader) = host.people_reader.borrow().clone() {
-        admin = admin.with_people_reader(reader);
-    }
+    let radius_addresses = vec![([0, 0, 0, 0], RADIUS).into()];
+    let setup = NodeSetup {
+        host: watchword_admin::Host { radius_addresses, ..Default::default() },
+        people_reader: host.people_reader.borrow().clone(),
+        ..NodeSetup::default()
+    };
+    let admin = Admin::new(cluster.clone(), keys.clone(), reach, logins.clone(), setup, stop);
     let handles =
         Handles { cluster: cluster.clone(), admin, logins: logins.clone(), keys: keys.clone() };
 

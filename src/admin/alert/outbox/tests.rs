@@ -4,7 +4,6 @@ use std::ops::Range;
 
 use watchword_api::AlertCode;
 
-use super::Stage::{Firing, Reminder, Resolved};
 use super::*;
 
 const PAGER: Subscriber = Subscriber { id: 1, gets_updates: true };
@@ -70,39 +69,50 @@ impl Script {
 fn alert_fires_is_repeated_and_is_resolved() {
     let script = Script::outages([(0, 9 * HOUR)]);
     let expected = [
-        (10, Firing),
-        (4 * HOUR + 10, Reminder),
-        (8 * HOUR + 10, Reminder),
-        (9 * HOUR + 25, Resolved),
+        (10, super::Stage::Firing),
+        (4 * HOUR + 10, super::Stage::Reminder),
+        (8 * HOUR + 10, super::Stage::Reminder),
+        (9 * HOUR + 25, super::Stage::Resolved),
     ];
     assert_eq!(script.run(PAGER), expected);
-    assert_eq!(script.run(OLD_WEBHOOK), [(10, Firing)]);
+    assert_eq!(script.run(OLD_WEBHOOK), [(10, super::Stage::Firing)]);
 }
 
 #[test]
 fn rolling_restart_sends_nothing_but_constant_flapping_does() {
     let restarts = |count: u64| Script::outages((0..count).map(|it| (it * 60, it * 60 + 10)));
     assert_eq!(restarts(7).run(PAGER), []);
-    assert_eq!(restarts(10).run(PAGER), [(540, Firing), (575, Resolved)]);
+    assert_eq!(
+        restarts(10).run(PAGER),
+        [(540, super::Stage::Firing), (575, super::Stage::Resolved)]
+    );
 }
 
 #[test]
 fn outage_a_minute_after_another_is_sent_at_once() {
     let script = Script::outages([(0, 20), (80, 740)]);
-    assert_eq!(script.run(OLD_WEBHOOK), [(10, Firing), (90, Firing)]);
-    assert_eq!(script.run(PAGER), [(10, Firing), (45, Resolved), (90, Firing), (1_335, Resolved)]);
+    assert_eq!(script.run(OLD_WEBHOOK), [(10, super::Stage::Firing), (90, super::Stage::Firing)]);
+    assert_eq!(
+        script.run(PAGER),
+        [
+            (10, super::Stage::Firing),
+            (45, super::Stage::Resolved),
+            (90, super::Stage::Firing),
+            (1_335, super::Stage::Resolved)
+        ]
+    );
 }
 
 #[test]
 fn flapping_is_grouped_and_its_last_occurrence_is_reported() {
     let script = Script::outages((0..15).map(|it| (it * 60, it * 60 + 20)));
     let expected = [
-        (10, Firing),
-        (45, Resolved),
-        (70, Firing),
-        (670, Firing),
-        (1_270, Firing),
-        (1_455, Resolved),
+        (10, super::Stage::Firing),
+        (45, super::Stage::Resolved),
+        (70, super::Stage::Firing),
+        (670, super::Stage::Firing),
+        (1_270, super::Stage::Firing),
+        (1_455, super::Stage::Resolved),
     ];
     assert_eq!(script.run(PAGER), expected);
 }
@@ -114,11 +124,11 @@ fn receiver_that_was_down_for_an_hour_gets_the_outage_from_the_next_leader() {
         leader_changes: vec![600],
         ..Script::outages([(60, 120)])
     };
-    assert_eq!(script.run(PAGER), [(HOUR, Firing), (HOUR, Resolved)]);
+    assert_eq!(script.run(PAGER), [(HOUR, super::Stage::Firing), (HOUR, super::Stage::Resolved)]);
 }
 
 #[test]
 fn new_leader_resolves_an_alert_without_repeating_it() {
     let script = Script { leader_changes: vec![60, 300], ..Script::outages([(0, 300)]) };
-    assert_eq!(script.run(PAGER), [(10, Firing), (330, Resolved)]);
+    assert_eq!(script.run(PAGER), [(10, super::Stage::Firing), (330, super::Stage::Resolved)]);
 }

@@ -4,6 +4,8 @@
 //! rename hides no change.
 
 use serde_json::{Value, json};
+use watchword_admin_kit::AdminError;
+use watchword_admin_kit::find::find_user;
 use watchword_core::command::AppliedRecord;
 use watchword_core::settings::Settings;
 use watchword_keys::FingerprintKey;
@@ -11,7 +13,6 @@ use watchword_keys::FingerprintKey;
 use crate::configuration::document;
 use crate::configuration::reference::rename_groups;
 use crate::configuration::section::{Records, Section};
-use crate::{AdminError, find_user};
 
 type Digest = [u8; 8];
 

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
+use watchword_admin_kit::AdminError;
+use watchword_admin_kit::caller::owner::Transition;
 use watchword_api::{ConfigurationAction, ConfigurationChange};
 use watchword_core::settings::{self, Kind, Setting};
 use watchword_core::state::State;
 
-use crate::AdminError;
-use crate::access::owner::Transition;
 use crate::configuration::document;
 use crate::configuration::section::Section;
 use crate::configuration::widening::{self, Finding, ranges_of};
@@ -22,7 +22,6 @@ const ORDERED_FIELDS: [(&str, &[&str]); 4] = [
     ("require_tls", &["false", "true"]),
     ("allows_listing", &["true", "false"]),
 ];
-
 const HARMLESS_SETTINGS: [&str; 15] = [
     "alert.repeat_hours",
     "attempts.kept",

@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use watchword_admin_kit::AdminError;
 use watchword_api::ConfigurationAction;
 use watchword_base::clock::rfc3339;
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
 use watchword_core::history::record::{Event, FieldChange, Record};
 
 use super::what_happened;
-use crate::AdminError;
 use crate::configuration::section::Section;
 
 const KEY_ADDED: &str = "key.add";

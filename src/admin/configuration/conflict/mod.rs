@@ -9,6 +9,8 @@ mod direction;
 mod logged;
 
 use serde_json::Value;
+use watchword_admin_kit::AdminError;
+use watchword_admin_kit::caller::owner::Transition;
 use watchword_api::{ConfigurationAction, ConfigurationChange, ConfigurationSpec};
 use watchword_cluster::Cluster;
 use watchword_core::command::AppliedRecord;
@@ -21,8 +23,6 @@ use self::applied::Digests;
 use self::logged::Suspect;
 use super::plan::all_at_once;
 use super::section::{Records, Section};
-use crate::AdminError;
-use crate::access::owner::Transition;
 
 /// Compares a file with the cluster, and with the files before it.
 pub(super) struct Comparison<'a> {

@@ -3,14 +3,16 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use watchword_admin_kit::AdminError;
+use watchword_admin_kit::find::find_user;
 use watchword_api::{self as api, GrantView, RoleFilter};
 use watchword_core::access::role::{Grant, is_built_in};
 use watchword_core::state::State;
+use watchword_domain_users::role::grant_view;
 
 use super::Put;
-use crate::access::role::grant_view;
+use crate::Admin;
 use crate::configuration::document;
-use crate::{Admin, AdminError, find_user};
 
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

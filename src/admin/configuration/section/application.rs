@@ -1,6 +1,9 @@
 //! The section `applications`.
 
 use serde_json::{Value, json};
+use watchword_admin_kit::AdminError;
+use watchword_admin_kit::application::kind_of;
+use watchword_admin_kit::find::find_client;
 use watchword_api::{
     self as api, ClientEdit, ClientProtocol, ClientSpec, ClientType, STORED_SECRET,
 };
@@ -10,13 +13,16 @@ use watchword_core::client::{
 use watchword_core::command::{ClientFields, PutClient};
 use watchword_core::id::ClientId;
 use watchword_core::state::State;
+use watchword_domain_applications::client::catalogue::add_with_recipe;
+use watchword_domain_applications::client::definition::{
+    policy_of, protocol_of, required_fields, with_defaults,
+};
+use watchword_domain_applications::client::{allowed_groups, expiry};
 use watchword_keys::Owner;
 
 use super::{Put, Records};
-use crate::client::definition::{policy_of, protocol_of, required_fields, with_defaults};
-use crate::client::{allowed_groups, expiry, find_client, kind_of};
+use crate::Admin;
 use crate::configuration::document;
-use crate::{Admin, AdminError};
 
 /// The fields that SAML metadata supplies.
 const FROM_METADATA: [&str; 6] = [
@@ -199,7 +205,7 @@ pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
         let Some(entry) = entry else {
             return admin.call(api::AddApplication { body: spec }).await.map(drop);
         };
-        return admin.add_with_recipe(spec, &document::read::<String>(&entry)?).await;
+        return add_with_recipe(admin, spec, &document::read::<String>(&entry)?).await;
     }
     if entry.is_some() && !put.is_unchanged("/catalogue") {
         return Err(AdminError::field("catalogue", "the catalogue entry cannot be changed"));

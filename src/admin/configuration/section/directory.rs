@@ -1,15 +1,16 @@
 //! The section `directories`.
 
 use serde_json::Value;
+use watchword_admin_kit::AdminError;
+use watchword_admin_kit::find::find_directory;
 use watchword_api::{self as api, DirectoryEdit, DirectorySpec};
 use watchword_core::state::State;
+use watchword_domain_provisioning::directory::definition::{blank, fields_of};
 use watchword_keys::Owner;
 
 use super::{Put, Records};
+use crate::Admin;
 use crate::configuration::document;
-use crate::directory::definition::{blank, fields_of};
-use crate::directory::find_directory;
-use crate::{Admin, AdminError};
 
 pub(super) fn describe(records: &Records<'_>, name: &str) -> Result<Option<Value>, AdminError> {
     let Some((id, directory)) = records.state.directory_by_name(name) else { return Ok(None) };

@@ -3,16 +3,17 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use watchword_admin_kit::AdminError;
+use watchword_admin_kit::directory::uuid;
 use watchword_api::{self as api, GrantView, GroupLinkSpec, GroupSpec, RoleFilter};
 use watchword_core::group::GroupOrigin;
 use watchword_core::state::State;
+use watchword_domain_users::group::origin::find_scim_origin;
 
 use super::Put;
 use super::access::{RoleChanges, assigned};
+use crate::Admin;
 use crate::configuration::document;
-use crate::directory::uuid;
-use crate::group::origin::find_scim_origin;
-use crate::{Admin, AdminError};
 
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
@@ -39,7 +40,7 @@ pub(super) fn describe(state: &State, name: &str) -> Result<Option<Value>, Admin
 }
 
 /// How a link names `origin`.
-pub(in crate::configuration) fn link_text(origin: &GroupOrigin) -> &str {
+pub(crate) fn link_text(origin: &GroupOrigin) -> &str {
     if origin.dn.is_empty() { &origin.name } else { &origin.dn }
 }
 

@@ -6,6 +6,7 @@ use std::time::UNIX_EPOCH;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use watchword_admin_kit::AdminError;
 use watchword_api::{self as api, KeySpec};
 use watchword_base::clock::{self, rfc3339};
 use watchword_core::access::Holder;
@@ -14,8 +15,8 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use super::Put;
+use crate::Admin;
 use crate::configuration::document;
-use crate::{Admin, AdminError};
 
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

@@ -4,15 +4,17 @@
 mod access;
 mod application;
 mod directory;
-mod group;
+pub(crate) mod group;
 mod key;
 mod offline;
 mod policy;
-mod provider;
+pub(crate) mod provider;
 mod setting;
 mod source;
 
 use serde_json::Value;
+use watchword_admin_kit::AdminError;
+use watchword_admin_kit::find::find_user;
 use watchword_api::{self as api, InvalidRequest, Permission};
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
@@ -23,10 +25,8 @@ use watchword_core::state::State;
 use watchword_keys::Keyring;
 use watchword_radius::dictionary::Dictionary;
 
-pub(super) use self::group::link_text;
-pub(super) use self::provider::POSITION;
 use super::{document, identity, reference};
-use crate::{Admin, AdminError, find_user};
+use crate::Admin;
 
 /// A kind of record. Later ones may refer to earlier ones.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -257,7 +257,7 @@ impl Records<'_> {
 impl Admin {
     /// Makes the record `name` as `given` describes it.
     #[compiled_here]
-    pub(super) async fn put_record(
+    pub(crate) async fn put_record(
         &self,
         records: &Records<'_>,
         section: Section,
@@ -296,7 +296,7 @@ impl Admin {
     }
 
     #[compiled_here]
-    pub(super) async fn remove_record(
+    pub(crate) async fn remove_record(
         &self,
         records: &Records<'_>,
         section: Section,

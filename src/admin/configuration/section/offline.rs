@@ -1,13 +1,14 @@
 //! The section `offline`. A record is a site for which offline mode is enabled.
 
 use serde_json::Value;
+use watchword_admin_kit::AdminError;
 use watchword_api::{self as api, AloneSpec, DryRun};
 use watchword_core::state::State;
+use watchword_domain_operations::cluster::lease::{deputy_of, terms_at, view};
 
 use super::Put;
-use crate::cluster::lease::{deputy_of, terms_at, view};
+use crate::Admin;
 use crate::configuration::document;
-use crate::{Admin, AdminError};
 
 pub(super) fn names(state: &State) -> Vec<String> {
     let enabled = state.leases().iter().filter(|(_, lease)| lease.terms.is_some());

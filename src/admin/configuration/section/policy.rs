@@ -1,17 +1,18 @@
 //! The section `policies`.
 
 use serde_json::Value;
+use watchword_admin_kit::AdminError;
 use watchword_api::{
     self as api, PolicyChange, PolicyRulesChange, SharedPolicyEdit, SharedPolicySpec,
 };
 use watchword_core::client::{PolicyRules, Scope};
 use watchword_core::state::State;
+use watchword_domain_applications::client::definition::rules_of;
+use watchword_domain_applications::client::expiry;
 
 use super::Put;
-use crate::client::definition::rules_of;
-use crate::client::expiry;
+use crate::Admin;
 use crate::configuration::document;
-use crate::{Admin, AdminError};
 
 pub(super) fn describe(state: &State, name: &str) -> Result<Option<Value>, AdminError> {
     state.policy_by_name(name).map(|(_, policy)| record_of(state, &policy.rules)).transpose()

@@ -1,17 +1,18 @@
 //! The section `providers`.
 
 use serde_json::Value;
+use watchword_admin_kit::AdminError;
 use watchword_api::{self as api, GatewaySpec, ProviderSpec, STORED_SECRET};
 use watchword_core::state::State;
+use watchword_domain_operations::provider::definition::spec_of;
 use watchword_keys::Owner;
 
 use super::{Put, Records};
+use crate::Admin;
 use crate::configuration::document;
-use crate::provider::definition::spec_of;
-use crate::{Admin, AdminError};
 
 /// The field that orders new providers. Providers are tried in the order in which they were added.
-pub(in crate::configuration) const POSITION: &str = "position";
+pub(crate) const POSITION: &str = "position";
 /// Fields that are not sealed, but often hold a provider's API key. No other operation shows them.
 const TEMPLATES: [&str; 2] = ["/gateway/http/form", "/gateway/http/json"];
 /// The same, if they have a query.

@@ -1,13 +1,14 @@
 //! The section `settings`. A record is one value, and only a setting that was set has one.
 
 use serde_json::Value;
+use watchword_admin_kit::AdminError;
 use watchword_api::{self as api, DryRun, STORED_SECRET, SettingsEdit, without_secret};
 use watchword_core::settings::{self, table};
 use watchword_core::state::State;
 
 use super::Put;
+use crate::Admin;
 use crate::configuration::document;
-use crate::{Admin, AdminError};
 
 pub(super) fn names(state: &State) -> Vec<String> {
     let settings = state.settings();

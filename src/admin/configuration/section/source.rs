@@ -4,15 +4,21 @@
 //! a name that somebody has edited.
 
 use serde_json::{Value, json};
+use watchword_admin_kit::AdminError;
+use watchword_admin_kit::find::find_source;
 use watchword_api::{self as api, EntryName, ScimSourceSpec, SourceEdit, SourceSpec};
 use watchword_core::state::State;
 use watchword_core::sync::{DirectorySource, SourceKind, SyncSource};
+use watchword_domain_provisioning::scim::source::{
+    add_scim_source, new_scim_source, replace_scim_token, tokens_of,
+};
+use watchword_domain_provisioning::sync::handler::draft::parse_preset;
+use watchword_domain_provisioning::sync::handler::user_attribute::missing_defaults;
+use watchword_domain_provisioning::sync::handler::view::source_edit;
 
 use super::Put;
+use crate::Admin;
 use crate::configuration::document;
-use crate::scim::source::{new_scim_source, tokens_of};
-use crate::sync::handler::{find_source, missing_defaults, parse_preset, source_edit};
-use crate::{Admin, AdminError};
 
 pub(super) fn describe(state: &State, name: &str) -> Result<Option<Value>, AdminError> {
     let Some((_, source)) = state.source_by_name(name) else { return Ok(None) };
@@ -124,7 +130,7 @@ pub(super) async fn put(admin: &Admin, state: &State, put: Put<'_>) -> Result<()
                 .map(drop);
         }
         (None, None, Some(_)) => {
-            admin.add_scim_source(&ScimSourceSpec { name: name(), limits: None }).await?;
+            add_scim_source(admin, &ScimSourceSpec { name: name(), limits: None }).await?;
         }
         (Some(stored), directory, _) => {
             if stored.get("directory").and_then(Value::as_str) != directory.as_deref() {
@@ -136,7 +142,7 @@ pub(super) async fn put(admin: &Admin, state: &State, put: Put<'_>) -> Result<()
     admin.call(api::EditSource { name: name(), body: fields }).await?;
     // The token comes last, so that the identity provider finds the limits in place.
     if let Some(token) = token.filter(|_| !put.is_unchanged("/token")) {
-        let replaced = admin.replace_scim_token(put.name, Some(&token)).await;
+        let replaced = replace_scim_token(admin, put.name, Some(&token)).await;
         replaced.map_err(|error| error.in_field("token"))?;
     }
     Ok(())

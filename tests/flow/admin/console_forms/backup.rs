@@ -4,7 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
-use tokio_util::sync::CancellationToken;
+use watchword_admin::backup::schedule::backup_gauges;
+use watchword_admin::backup::writer::write_backups;
 use watchword_admin::backup_file;
 use watchword_api::{self as api, AlertKind, BackupScheduleSpec};
 
@@ -15,9 +16,11 @@ const PASSPHRASE: &str = "correct horse";
 
 /// Has this node follow the schedule, as `watchword serve` does.
 async fn write_into(at: &Scene, folder: &Path) {
-    let (folder, stop) = (folder.to_owned(), CancellationToken::new());
-    at.run(async move |node| drop(tokio::spawn(node.admin.write_backups(folder, None, stop))))
-        .await;
+    let folder = folder.to_owned();
+    at.run(async move |node| {
+        drop(tokio::spawn(write_backups((*node.admin).clone(), folder, None)))
+    })
+    .await;
 }
 
 /// Lets the nodes write what is due.
@@ -50,7 +53,7 @@ async fn alerts(at: &Scene) -> Vec<String> {
 }
 
 async fn gauge(at: &Scene, name: &str) -> Option<u64> {
-    let all = at.run(async |node| node.admin.backup_gauges()).await;
+    let all = at.run(async |node| backup_gauges(&node.admin)).await;
     all.into_iter().find(|(one, _)| one.ends_with(name)).map(|(_, value)| value)
 }
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
+use watchword_admin::BackgroundTask;
 use watchword_api::{self as api, EvidenceQuery, PeriodQuery, PeriodReport, SignInCount};
 use watchword_base::clock;
 use watchword_core::time::Timestamp;
@@ -148,10 +149,7 @@ fn monthly_report_is_emailed_once() {
         office(&at).await;
         at.set("report.mail", "board@example.org").await;
         let start = async || {
-            at.run(async |node| {
-                drop(tokio::spawn(node.admin.reporter().run(CancellationToken::new())))
-            })
-            .await;
+            at.run(async |node| drop(tokio::spawn(node.admin.run(BackgroundTask::Reports)))).await;
             at.wait(minutes(3)).await;
         };
         start().await;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use serde_json::json;
+use watchword_admin::BackgroundTask;
 use watchword_admin::backup_file::Backup;
 use watchword_admin::saved_logs::{LogFilter, LogFolder, SavedLogs};
 use watchword_api::{self as api, DryRun, SettingsEdit};
@@ -121,7 +122,7 @@ fn removed_recipient_is_told_who_removed_it() {
     flow(async |at| {
         let server = at.mail_server().await;
         at.set("alert.mail", "soc@example.org").await;
-        at.run(async |node| drop(tokio::spawn(node.admin.send_alerts()))).await;
+        at.run(async |node| drop(tokio::spawn(node.admin.run(BackgroundTask::Alerts)))).await;
         let mallory = session(&at, "mallory", "administrator").await;
         for dry_run in [true, false] {
             let refused = at.perform_as(&mallory, edit("alert.mail", "", dry_run)).await.refused();

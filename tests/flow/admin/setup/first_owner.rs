@@ -1,5 +1,6 @@
 //! The link makes one owner, with a second factor.
 
+use watchword_admin::Host;
 use watchword_api::{self as api, AuditQuery, FirstOwnerSpec};
 
 use super::{PASSWORD, claim, heading, input, link, open, owner, passcode, send};
@@ -148,7 +149,7 @@ fn an_address_that_serves_only_the_console_does_not_become_that_of_invitations()
             origin: "https://localhost:8444".to_owned(),
         };
         at.run(async move |node| {
-            let admin = node.admin.with_console_apart(true);
+            let admin = node.admin_on(Host { is_console_apart: true, ..Host::default() });
             admin.call(api::AddFirstOwner { body }).await.done();
         })
         .await;

@@ -16,7 +16,7 @@ use axum::body::{Body, to_bytes};
 use axum::http::header::{AUTHORIZATION, CONTENT_TYPE, COOKIE, LOCATION, SET_COOKIE};
 use axum::http::{HeaderMap, HeaderName, Request, Response};
 use tokio::time::Instant;
-use watchword_admin::{Admin, AdminError, Handler};
+use watchword_admin::{Admin, AdminError, Dispatch};
 use watchword_api::{Operation, SDK_PATH};
 use watchword_base::sender::Sender;
 use watchword_front_pages::{CONSOLE_PATH, PORTAL_PATH};
@@ -92,7 +92,7 @@ impl Scene {
         operation: O,
     ) -> Result<O::Answer, AdminError>
     where
-        Admin: Handler<O>,
+        Admin: Dispatch<O>,
     {
         let done = self.host().run(async move |node| node.admin.call(operation).await);
         done.await.expect("the node runs")

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use anyhow::Context;
 use data_encoding::BASE32_NOPAD;
-use watchword_admin::{ActorContext, Admin, AdminError, Handler};
+use watchword_admin::{ActorContext, Admin, AdminError, Dispatch};
 use watchword_api::{
     self as api, ClientProtocol, ClientSpec, CodesSpec, ConfirmationSpec, ConfirmationView,
     DeviceKind, DeviceSpec, KeySpec, LoginSpec, Operation, PolicyChange, SdkChange, UserEdit,
@@ -149,7 +149,7 @@ fn add_user(name: &str) -> api::AddUser {
 
 async fn answer<O: Operation>(admin: &Admin, operation: O) -> Result<ApiAnswer, AdminError>
 where
-    Admin: Handler<O>,
+    Admin: Dispatch<O>,
 {
     let response = O::write_answer(admin.call(operation).await?);
     let body = response.map_err(|_| AdminError::UnexpectedResult)?.into_body();

@@ -1,0 +1,122 @@
+//! The background work of all domains, and what the program asks of them besides operations.
+
+use watchword_base::compiled_here;
+use watchword_domain_applications::api_key::owner::KeyOwnerLookup;
+use watchword_domain_applications::client::signing_key::provide_saml_key;
+use watchword_domain_applications::gateway::disconnect::Disconnector;
+use watchword_domain_applications::logout::lapsed::GrantSweeper;
+use watchword_domain_applications::logout::send_logouts;
+use watchword_domain_logs::report::{ReportSchedule, Reporter};
+use watchword_domain_operations::cluster::outdated::DataUpgrader;
+use watchword_domain_operations::cluster::upgrade_schedule::UpgradeFinisher;
+use watchword_domain_operations::https::leader::CertificateRenewal;
+use watchword_domain_provisioning::directory::health::watch_directories;
+use watchword_domain_provisioning::sync::leader::SyncSchedule;
+use watchword_domain_users::campaign::reminder::ReminderSender;
+use watchword_domain_users::campaign::sender::{CampaignSender, Campaigner};
+use watchword_domain_users::self_service::notice::ChangeNotifier;
+
+use crate::metrics::SourceGauges;
+use crate::{Admin, HttpsServed};
+
+macro_rules! tasks {
+    ($($name:ident),+ $(,)?) => {
+        /// Work that a node does by itself. A node runs them all; a test may choose.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[expect(missing_docs, reason = "`Admin::work` leads to each")]
+        pub enum BackgroundTask {
+            $($name),+
+        }
+
+        impl BackgroundTask {
+            /// Each of them once.
+            pub const ALL: &[Self] = &[$(Self::$name),+];
+        }
+    };
+}
+
+tasks! {
+    Sync, Campaigns, Reminders, Notices, Fingerprints, KeyOwners, LapsedGrants, Reports, Syslog,
+    Upgrade, Certificate, Jobs, Logouts, Disconnects, SamlKey, Directories, Declaration, Alerts,
+}
+
+impl Admin {
+    /// Runs `task` until it is done, or the node stops.
+    #[compiled_here]
+    pub async fn run(self, task: BackgroundTask) {
+        self.stop.run_until_cancelled(self.work(task)).await;
+    }
+
+    async fn work(&self, task: BackgroundTask) {
+        let services = &self.services;
+        let leader = &self.replica;
+        let replica = self.replica.clone();
+        let caller = self.caller.clone();
+        match task {
+            BackgroundTask::Sync => {
+                services.sources.sync.offer_fetching();
+                leader.lead(SyncSchedule::new(services.sources.sync.clone())).await;
+            }
+            BackgroundTask::Campaigns => leader.lead(CampaignSender::new(self.campaigner())).await,
+            BackgroundTask::Reminders => leader.lead(ReminderSender::new(self.campaigner())).await,
+            BackgroundTask::Notices => leader.lead(ChangeNotifier { caller }).await,
+            BackgroundTask::Fingerprints => leader.lead(self.fingerprinter.clone()).await,
+            BackgroundTask::KeyOwners => leader.lead(KeyOwnerLookup { replica }).await,
+            BackgroundTask::LapsedGrants => leader.lead(GrantSweeper { replica }).await,
+            BackgroundTask::Reports => leader.lead(ReportSchedule::new(self.reporter())).await,
+            BackgroundTask::Syslog => leader.lead(services.syslog.clone()).await,
+            BackgroundTask::Upgrade => leader.lead(self.upgrade_finisher()).await,
+            BackgroundTask::Certificate => {
+                let certificates = services.certificates.clone();
+                leader.lead(CertificateRenewal { certificates, caller }).await;
+            }
+            // Each node does these.
+            BackgroundTask::Jobs => services.jobs.restore().await,
+            BackgroundTask::Logouts => send_logouts(self, &services.request_log.logouts).await,
+            BackgroundTask::Disconnects => self.disconnector().run(self.stop.clone()).await,
+            BackgroundTask::SamlKey => provide_saml_key(self).await,
+            BackgroundTask::Directories => watch_directories(self).await,
+            BackgroundTask::Declaration => services.declaration.apply(self).await,
+            BackgroundTask::Alerts => self.send_alerts().await,
+        }
+    }
+
+    /// The gauges of all sources. They are the same at every node.
+    pub fn source_gauges(&self) -> Vec<SourceGauges> {
+        self.services.sources.sync.source_gauges()
+    }
+
+    /// Records how far this node has followed the cluster's certificate, for its status.
+    pub fn note_https(&self, served: HttpsServed) {
+        self.services.certificates.note_served(served);
+    }
+
+    /// This node's sender of Disconnect-Requests.
+    pub fn disconnector(&self) -> Disconnector {
+        Disconnector::new(self.replica.clone(), self.host.radius_addresses.clone())
+    }
+
+    /// This node's reports, and the work on the totals behind them.
+    pub fn reporter(&self) -> Reporter {
+        Reporter::new(self)
+    }
+
+    /// This node's part in finishing an upgrade that nobody finishes.
+    pub fn upgrade_finisher(&self) -> UpgradeFinisher {
+        UpgradeFinisher::new(self.replica.clone())
+    }
+
+    /// What upgrades outdated data. Nothing else may run before it has returned.
+    pub fn data_upgrader(&self) -> DataUpgrader {
+        DataUpgrader::new(self.replica.clone())
+    }
+
+    /// Whether a failover drill makes a load balancer's health check for RADIUS fail now.
+    pub fn fails_radius_check(&self) -> bool {
+        self.logins.gateways.drill.fails_health_check()
+    }
+
+    fn campaigner(&self) -> Campaigner {
+        Campaigner::new(self.replica.clone(), self.reach.deliveries.clone())
+    }
+}

@@ -1,0 +1,13 @@
+//! Reads the id of a method.
+
+use watchword_core::id::DeviceId;
+
+use crate::AdminError;
+
+pub fn parse_id(id: &str) -> Result<DeviceId, AdminError> {
+    id.parse().map_err(|_| unknown_method(id))
+}
+
+pub fn unknown_method(id: &str) -> AdminError {
+    AdminError::NotFound { what: "method", name: id.to_owned() }
+}

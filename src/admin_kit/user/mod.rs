@@ -1,0 +1,17 @@
+//! What several domains read from requests about users.
+
+pub mod calling_code;
+pub mod end_date;
+pub mod method;
+
+use watchword_core::language::Language;
+
+use crate::AdminError;
+
+/// The language for a user; `None` for `any`.
+pub fn parse_language(text: &str) -> Result<Option<Language>, AdminError> {
+    match text {
+        "any" => Ok(None),
+        text => text.parse().map(Some).map_err(|error| AdminError::invalid(format!("{error}"))),
+    }
+}

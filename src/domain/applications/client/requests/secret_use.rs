@@ -1,0 +1,112 @@
+//! Who uses which secret while two count, and so which of them a further replacement must keep.
+
+use std::collections::BTreeMap;
+
+use watchword_admin_kit::find::find_client;
+use watchword_admin_kit::{AdminError, Caller};
+use watchword_api::{ClientProtocol, SecretSender, listed};
+use watchword_auth::SecretAge;
+use watchword_base::clock;
+use watchword_core::client::{Client, WebClient, WebProtocol};
+use watchword_core::command::ClientFields;
+use watchword_core::node::NodeId;
+use watchword_core::time::Timestamp;
+
+use super::sighting::{Seen, Sighting, own_requests};
+use super::{ClusterSightings, sightings};
+
+/// Which secret of the client `name` stays valid beside the one that `change` brings. Only two can
+/// count, so a secret that no gateway has ever used gives way to the one before it.
+pub(crate) async fn secret_to_keep(
+    caller: &Caller,
+    name: &str,
+    change: Option<&ClientProtocol>,
+) -> Result<SecretAge, AdminError> {
+    if !keeps_old_secret(change) {
+        return Ok(SecretAge::Current);
+    }
+    let state = caller.state().await?;
+    let (id, client) = find_client(&state, name)?;
+    let Some(until) = client.previous_secret_until().filter(|until| *until > clock::now()) else {
+        return Ok(SecretAge::Current);
+    };
+    let own = own_requests(caller, name);
+    let ClusterSightings { sightings, silent_nodes } = sightings(caller, name, &own).await;
+    let behind = senders(&sightings, SecretAge::Previous);
+    // After a restart, no sighting does not mean no request.
+    let has_watched = !behind.is_empty() || caller.logins.secret_uses.has_begun(id, until);
+    let is_unused = senders(&sightings, SecretAge::Current).is_empty();
+    if is_unused && has_watched && silent_nodes.is_empty() {
+        Ok(SecretAge::Previous)
+    } else if behind.is_empty() {
+        Ok(SecretAge::Current)
+    } else {
+        Err(AdminError::Conflict(format!(
+            "both secrets of {name} may be in use, and a third would lock out {}, which last used \
+             the previous one; enter the current secret there and sign in once, or wait until \
+             {}",
+            listed(behind.iter().map(|sender| &sender.from), "and"),
+            clock::rfc3339(until)
+        )))
+    }
+}
+
+/// Notes that `change` was made to the client `name`, so that its requests are watched from the start.
+pub(crate) fn watch_secrets(caller: &Caller, name: &str, change: Option<&ClientProtocol>) {
+    let replacement = caller.cluster.look(|state| {
+        let (id, client) = state.client_by_name(name)?;
+        Some((id, client.previous_secret_until()?))
+    });
+    if let Some((id, until)) = replacement.filter(|_| keeps_old_secret(change)) {
+        caller.logins.secret_uses.begin(id, until);
+    }
+}
+
+/// Whether `change` brings a new secret, and keeps an earlier one beside it.
+fn keeps_old_secret(change: Option<&ClientProtocol>) -> bool {
+    match change {
+        Some(ClientProtocol::Radius(change)) => {
+            change.secret.is_some() && change.keep_old_secret_seconds > 0
+        }
+        Some(ClientProtocol::Oidc(change)) => change.keep_old_secret_seconds > 0,
+        _ => false,
+    }
+}
+
+/// Makes the secret that `old` had replaced the previous one in `fields`, too.
+pub(crate) fn keep_previous_secret(old: &Client, fields: &mut ClientFields) {
+    match (fields, old.web().map(|web| &web.protocol)) {
+        (ClientFields::Radius(new), _) => {
+            let kept = old.radius().and_then(|old| old.previous_secret.as_ref());
+            if let Some((previous, kept)) = new.previous_secret.as_mut().zip(kept) {
+                previous.secret = kept.secret.clone();
+            }
+        }
+        (
+            ClientFields::Web(WebClient { protocol: WebProtocol::Oidc(new), .. }),
+            Some(WebProtocol::Oidc(old)),
+        ) => {
+            let previous = new.secret.as_mut().and_then(|secret| secret.previous.as_mut());
+            if let Some((previous, kept)) = previous.zip(old.secret.and_then(|it| it.previous)) {
+                previous.digest = kept.digest;
+            }
+        }
+        _ => {}
+    }
+}
+
+/// The senders whose latest request, at any node, has proved `secret`.
+pub(super) fn senders(sightings: &[(NodeId, Sighting)], secret: SecretAge) -> Vec<SecretSender> {
+    let mut latest = BTreeMap::<&str, &Sighting>::new();
+    for (_, one) in sightings.iter().filter(|(_, one)| matches!(one.seen, Seen::Secret(_))) {
+        let known = latest.entry(&one.from).or_insert(one);
+        if one.age < known.age {
+            *known = one;
+        }
+    }
+    let view = |one: &Sighting| SecretSender {
+        from: one.from.clone(),
+        time: clock::rfc3339(Timestamp(clock::now().0.saturating_sub(clock::in_ms(one.age)))),
+    };
+    latest.into_values().filter(|one| one.seen == Seen::Secret(secret)).map(view).collect()
+}

@@ -1,0 +1,9 @@
+//! RADIUS gateways, for administrators: coverage, failover drills and Disconnect.
+//!
+//! [`watchword_auth::GatewayMonitor`] observes the gateways. The only background work here is the [`Disconnector`].
+
+pub mod alert;
+pub mod connection;
+pub mod disconnect;
+pub mod drill;
+pub mod redundancy;

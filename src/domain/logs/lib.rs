@@ -1,0 +1,16 @@
+//! The sign-in and audit logs: lists, reports, verification and syslog.
+
+#![expect(missing_docs, reason = "only the crates of `admin` use this one")]
+
+mod attempt;
+mod audit;
+mod event;
+pub mod report;
+pub mod syslog;
+mod verification;
+
+/// Lists and verifies the logs.
+pub struct Logs;
+
+/// Reports on usage, and evidence for auditors.
+pub struct Reports;

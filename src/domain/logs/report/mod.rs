@@ -1,0 +1,153 @@
+//! Reports for any period, and the totals from which they are made.
+//!
+//! The leader adds the sign-in log to the [totals](watchword_core::report::totals) every few minutes. A
+//! report adds what is left to a copy, so it is exact without reading more than those minutes.
+
+mod evidence;
+mod period;
+mod schedule;
+mod sign_ins;
+mod tally;
+mod usage;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::Instant;
+use tokio::time::sleep;
+use watchword_admin_kit::Caller;
+use watchword_admin_kit::LeaderTask;
+use watchword_admin_kit::history::NodeHistory;
+use watchword_admin_kit::{AdminError, Replica};
+use watchword_base::error_chain::chain;
+use watchword_base::{clock, compiled_here};
+use watchword_cluster::off_thread;
+use watchword_core::command::{AddTotals, NoteCoverage};
+use watchword_core::state::State;
+use watchword_delivery::{Deliveries, calendar};
+
+use self::schedule::Mailing;
+use self::tally::Tally;
+
+const CHECK_INTERVAL: Duration = Duration::from_secs(60);
+/// Batches grow with this, and with them the share of sign-ins that need no write of their own.
+const COUNT_INTERVAL: Duration = Duration::from_secs(300);
+/// Pause between two batches, which leaves the log to the sign-ins.
+const BATCH_PAUSE: Duration = Duration::from_millis(20);
+/// With more users, counting the coverage takes too long for a page, and is done once an hour.
+const LIVE_COVERAGE_USERS_MAX: usize = 50_000;
+const COVERAGE_INTERVAL: Duration = Duration::from_secs(3_600);
+
+/// Makes reports. Clones share everything.
+#[derive(Clone)]
+pub struct Reporter {
+    replica: Replica,
+    history: NodeHistory,
+    deliveries: Arc<Deliveries>,
+}
+
+impl Reporter {
+    pub fn new(caller: &Caller) -> Self {
+        Self {
+            replica: caller.replica.clone(),
+            history: caller.history.clone(),
+            deliveries: caller.reach.deliveries.clone(),
+        }
+    }
+
+    /// Adds all records so far to the totals.
+    ///
+    /// # Errors
+    /// When the archive cannot be read, or the cluster takes no entry.
+    #[compiled_here]
+    pub async fn count_sign_ins(&self) -> Result<(), AdminError> {
+        let cluster = &self.replica.cluster;
+        if cluster.look(|state| state.totals().counted() == state.history().next()) {
+            return Ok(());
+        }
+        let end = cluster.read_archived().await?.history().next();
+        loop {
+            let state = cluster.state();
+            let cluster = cluster.clone();
+            let counted = state.totals().counted();
+            if counted >= end || cluster.lacks_history(&(counted..end)) {
+                return Ok(());
+            }
+            let batch =
+                off_thread(move || Tally::new(&cluster, &state).next_batch(state.totals(), end));
+            let batch = Box::new(batch.await.map_err(|_| AdminError::UnexpectedResult)??);
+            self.replica.propose_alone(AddTotals { counted, batch }.into()).await?;
+            sleep(BATCH_PAUSE).await;
+        }
+    }
+
+    /// Records today's coverage, if it has changed.
+    ///
+    /// # Errors
+    /// When the cluster takes no entry.
+    #[compiled_here]
+    pub async fn count_coverage(&self) -> Result<(), AdminError> {
+        let state = self.replica.cluster.state();
+        let day = calendar::day_number(now(&state), &state.settings().user_time_zone());
+        let known = state.totals().coverage_on(day).cloned();
+        let coverage = off_thread(move || state.coverage(now(&state)))
+            .await
+            .map_err(|_| AdminError::UnexpectedResult)?;
+        if known.as_ref() == Some(&coverage) {
+            return Ok(());
+        }
+        self.replica.propose_alone(NoteCoverage { day, coverage: Arc::new(coverage) }.into()).await
+    }
+}
+
+/// Keeps the totals, and emails the scheduled reports.
+pub struct ReportSchedule {
+    reporter: Reporter,
+    count_due: Instant,
+    coverage_due: Instant,
+    mailing: Mailing,
+}
+
+impl ReportSchedule {
+    pub fn new(reporter: Reporter) -> Self {
+        let now = Instant::now();
+        Self {
+            reporter,
+            count_due: now + COUNT_INTERVAL,
+            coverage_due: now,
+            mailing: Mailing::default(),
+        }
+    }
+}
+
+#[compiled_here]
+impl LeaderTask for ReportSchedule {
+    const INTERVAL: Duration = CHECK_INTERVAL;
+    const FAILURE: &str = "cannot email the evidence report; will retry";
+
+    async fn step(&mut self) -> Result<(), AdminError> {
+        let reporter = &self.reporter;
+        let users = reporter.replica.cluster.look(State::user_count);
+        let now = Instant::now();
+        if now >= self.count_due {
+            self.count_due = now + COUNT_INTERVAL;
+            log_failure("count the sign-ins", reporter.count_sign_ins().await);
+        }
+        if now >= self.coverage_due {
+            let is_large = users > LIVE_COVERAGE_USERS_MAX;
+            self.coverage_due = now + if is_large { COVERAGE_INTERVAL } else { COUNT_INTERVAL };
+            log_failure("count the coverage", reporter.count_coverage().await);
+        }
+        self.mailing.send_due(reporter).await
+    }
+}
+
+fn now(state: &State) -> watchword_core::time::Timestamp {
+    clock::now().max(state.time())
+}
+
+fn log_failure(what: &str, result: Result<(), AdminError>) {
+    if let Err(error) = result {
+        tracing::warn!(error = chain(&error), "cannot {what}; will retry");
+    }
+}

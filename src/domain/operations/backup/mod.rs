@@ -1,0 +1,108 @@
+//! Backups: on request, and on a schedule.
+
+mod folder;
+pub mod schedule;
+pub mod writer;
+
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_api as api;
+use watchword_base::clock::{self, rfc3339};
+use watchword_base::compiled_here;
+use watchword_cluster::ReadError;
+use watchword_core::Command;
+use watchword_core::access::actor::Actor;
+use watchword_core::command::NoteDownload;
+use watchword_core::state::State;
+use zeroize::Zeroizing;
+
+use crate::Backups;
+use crate::backup_file::{self, BackupError, Origin};
+use crate::saved_logs::segment::export_segment;
+
+/// A backup of everything that was committed before this call. Logins go on meanwhile.
+#[compiled_here]
+impl Handler<api::TakeBackup> for Backups {
+    async fn handle(&self, caller: &Caller, op: api::TakeBackup) -> Result<Vec<u8>, AdminError> {
+        let state = or_own_state(caller, caller.state_for(api::TakeBackup::NEEDS).await)?;
+        let note = Command::from(NoteDownload {});
+        // On a node's host, a backup must also work while the nodes cannot write.
+        let is_recorded = !is_on_host(caller) && state.check_level(&note).is_ok();
+        let passphrase = Zeroizing::new(op.body.passphrase.as_bytes().to_vec());
+        let backup = back_up(caller, state, passphrase).await?;
+        if is_recorded {
+            caller.propose(note).await?;
+        }
+        Ok(backup)
+    }
+
+    fn repetition(_: &api::TakeBackup) -> Repetition {
+        Repetition::Anew
+    }
+}
+
+#[compiled_here]
+impl Handler<api::DownloadLogSegment> for Backups {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        op: api::DownloadLogSegment,
+    ) -> Result<Vec<u8>, AdminError> {
+        let fresh = async {
+            caller.state_for(api::DownloadLogSegment::NEEDS).await?;
+            Ok(caller.cluster.read_archived().await?)
+        };
+        // Otherwise each of hundreds of segments would wait for a leader.
+        let is_cut_off = !caller.cluster.status().in_contact && is_on_host(caller);
+        let state =
+            if is_cut_off { caller.cluster.state() } else { or_own_state(caller, fresh.await)? };
+        let (cluster, keys) = (caller.cluster.clone(), caller.keys.clone());
+        let exporting = watchword_cluster::off_thread(move || {
+            export_segment(&cluster, &keys, &state, op.first)
+        });
+        exporting.await.map_err(|_| AdminError::UnexpectedResult)?
+    }
+}
+
+/// Without a quorum, root gets this node's own state: the last survivor needs a backup before `recover`.
+fn or_own_state(caller: &Caller, fresh: Result<State, AdminError>) -> Result<State, AdminError> {
+    match fresh {
+        Err(AdminError::Read(ReadError::NoLeader | ReadError::NoQuorum)) if is_on_host(caller) => {
+            caller.replica.with_data_key(caller.cluster.state())
+        }
+        fresh => fresh,
+    }
+}
+
+fn is_on_host(caller: &Caller) -> bool {
+    matches!(caller.context.actor, Actor::Local { .. } | Actor::Node(_))
+}
+
+/// The file with a backup of `state`.
+async fn back_up(
+    caller: &Caller,
+    state: State,
+    passphrase: Zeroizing<Vec<u8>>,
+) -> Result<Vec<u8>, AdminError> {
+    // At least the index of the last entry in the state: no entry of the state has a higher
+    // one.
+    let index = *caller.cluster.changes().borrow();
+    let authority = state.nodes().authority().ok_or(AdminError::NotFounded)?;
+    let cluster = authority.cluster.to_string();
+    let origin = Origin { cluster, created: rfc3339(clock::now()), index };
+    let keys = caller.keys.clone();
+    let writing = watchword_cluster::off_thread(move || {
+        let (keys, state) = (keys.export(state.data_keys())?, state.for_backup());
+        backup_file::write(origin, &passphrase, &keys, &state)
+    });
+    Ok(writing.await.map_err(|_| AdminError::UnexpectedResult)??)
+}
+
+impl From<BackupError> for AdminError {
+    fn from(error: BackupError) -> Self {
+        match error {
+            BackupError::Key(error) => Self::Key(error),
+            BackupError::Random(error) => Self::Random(error),
+            error => Self::invalid(error.to_string()),
+        }
+    }
+}

@@ -1,0 +1,27 @@
+//! Running the cluster: its nodes, backups, certificate, providers and settings.
+
+#![expect(missing_docs, reason = "only the crates of `admin` use this one")]
+
+pub mod backup;
+pub mod backup_file;
+pub mod cluster;
+pub mod https;
+pub mod provider;
+mod public_url;
+mod recording;
+pub mod saved_logs;
+pub mod setting;
+
+pub use https::Certificates;
+
+/// Members, sites, upgrades and the data key.
+pub struct Nodes;
+
+/// Backups and saved logs.
+pub struct Backups;
+
+/// Providers of SMS, calls and email, and the recordings for calls.
+pub struct Providers;
+
+/// The replicated settings.
+pub struct ClusterSettings;

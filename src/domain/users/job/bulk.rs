@@ -1,0 +1,293 @@
+//! Prepares one action for many users. The job is for exactly those who are selected now, and its rows say
+//! whom it would skip.
+
+use std::collections::BTreeSet;
+
+use watchword_admin_kit::find::find_client;
+use watchword_admin_kit::mail::check_can_mail;
+use watchword_admin_kit::search::inventory::Activity;
+use watchword_admin_kit::user::end_date::{end_date_text, parse_end_date};
+use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_api::{
+    self as api, BulkAction, BulkOptions, BulkSpec, JobOutcome, JobState, JobView, PAGE_MAX,
+    UserFilter,
+};
+use watchword_base::{clock, compiled_here};
+use watchword_core::State;
+use watchword_core::id::UserId;
+use watchword_core::time::Timestamp;
+use watchword_core::user::User;
+
+use super::action::{Action, Removal};
+use super::requester::Requester;
+use super::run::is_about_row;
+use super::step::{Step, UserStep};
+use super::store::{Item, Work};
+use crate::user::profile_edit::ProfileEdit;
+use crate::{Jobs, Search};
+
+/// Rows that are tried before the job starts. The request waits for that.
+const PREVIEWED_MAX: usize = 10_000;
+
+/// What an action does to each user.
+enum Recipe {
+    Same(UserStep),
+    /// Sets the end date that is written like this.
+    EndDate(String),
+    Remove(Removal, Activity),
+}
+
+#[compiled_here]
+impl Handler<api::PrepareBulkAction> for Jobs {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        op: api::PrepareBulkAction,
+    ) -> Result<JobView, AdminError> {
+        let BulkSpec { action, group, users, filter, options } = op.body;
+        let group = group.map(|group| group.trim().to_owned());
+        let group = group.filter(|group| action.regroups() && !group.is_empty());
+        let state = caller.state().await?;
+        let work = Work::Bulk(action, group.clone());
+        work.check(&state, &caller.context.actor)?;
+        let recipe = Recipe::of(&state, action, group, &options)?;
+        let mut items = Vec::new();
+        let mut seen = BTreeSet::new();
+        let mut item = |id: UserId, name: String| {
+            let user = state.user(id).filter(|_| seen.insert(id))?;
+            Some(Item::new(name, JobOutcome::Waiting, recipe.steps(&state, id, user)))
+        };
+        match filter {
+            Some(filter) if users.is_empty() => {
+                items.extend(
+                    all_found(caller, filter)
+                        .await?
+                        .into_iter()
+                        .filter_map(|(id, name)| item(id, name)),
+                );
+            }
+            None if !users.is_empty() => {
+                for name in users {
+                    match caller.find_visible(&state, work.needs(), &name) {
+                        Ok((id, _)) => items.extend(item(id, name)),
+                        Err(error) if is_about_row(&error) => {
+                            items.push(Item::refused(name, error.to_string()));
+                        }
+                        Err(error) => return Err(error),
+                    }
+                }
+            }
+            Some(_) | None => {
+                let reason = "specify either users or a filter".to_owned();
+                return Err(AdminError::field("users", reason));
+            }
+        }
+        let worker = Requester::of(&caller.context.actor)?.acting(caller, &caller.context.from);
+        self.preview_items(&worker, state.clone(), &mut items).await?;
+        let job = self.add_job(caller, &state, work).await?;
+        let mut job = job.lock();
+        if items.len() > PREVIEWED_MAX {
+            job.notes.push(
+                "only the first 10,000 users were checked; others may be skipped, too".to_owned(),
+            );
+        }
+        job.total = items.iter().filter(|item| !item.steps.is_empty()).count();
+        job.items = items;
+        job.rest(JobState::Ready, None);
+        Ok(job.view(None))
+    }
+}
+
+/// The ids and names of all users whom the caller finds with this filter.
+async fn all_found(
+    caller: &Caller,
+    filter: UserFilter,
+) -> Result<Vec<(UserId, String)>, AdminError> {
+    let mut query = UserFilter { after: None, limit: Some(PAGE_MAX), count: false, ..filter };
+    let mut found = Vec::new();
+    loop {
+        let page = Search.handle(caller, api::ListUsers { query: query.clone() }).await?;
+        for user in page.items {
+            found.push((user.id.parse().map_err(|_| AdminError::UnexpectedResult)?, user.username));
+        }
+        query.after = page.next;
+        if query.after.is_none() {
+            return Ok(found);
+        }
+    }
+}
+
+impl Jobs {
+    /// Tries the rows on a `copy` of the state, and takes the steps from those that would change nothing.
+    async fn preview_items(
+        &self,
+        worker: &Caller,
+        mut copy: State,
+        items: &mut [Item],
+    ) -> Result<(), AdminError> {
+        for (place, item) in
+            items.iter_mut().enumerate().filter(|(_, it)| it.row.outcome == JobOutcome::Waiting)
+        {
+            let mut has_effect = place >= PREVIEWED_MAX && !item.steps.is_empty();
+            for step in item.steps.iter().filter(|_| place < PREVIEWED_MAX) {
+                match self.rehearse_steps(worker, &mut copy, std::slice::from_ref(step)).await {
+                    Ok(has_changed) => has_effect |= has_changed,
+                    Err(error) if is_about_row(&error) => item.row.reason = Some(error.to_string()),
+                    Err(error) => return Err(error),
+                }
+            }
+            if !has_effect {
+                item.steps.clear();
+                item.row.outcome = if item.row.reason.is_some() {
+                    JobOutcome::Refused
+                } else {
+                    JobOutcome::Unchanged
+                };
+            }
+            // Nothing here waits, and logins need this thread, too.
+            tokio::task::consume_budget().await;
+        }
+        Ok(())
+    }
+}
+
+impl Recipe {
+    /// Refuses an action that would fail for all users.
+    fn of(
+        state: &State,
+        action: BulkAction,
+        group: Option<String>,
+        options: &BulkOptions,
+    ) -> Result<Self, AdminError> {
+        if action.regroups() && group.is_none() {
+            return Err(AdminError::field("group", "a group is required"));
+        }
+        check_used(action, options)?;
+        let given = options.reason.as_deref().map(str::trim).filter(|text| !text.is_empty());
+        let optional = given.unwrap_or("").to_owned();
+        let reason = || {
+            given
+                .map(str::to_owned)
+                .ok_or_else(|| AdminError::field("reason", "enter a reason or note"))
+        };
+        let client = || {
+            let name = options.application.as_deref();
+            let name =
+                name.ok_or_else(|| AdminError::field("application", "select an application"))?;
+            Ok::<_, AdminError>(find_client(state, name)?.0)
+        };
+        let edit = |edit: ProfileEdit| UserStep::Edit(Box::new(edit));
+        let unedited = ProfileEdit::default();
+        Ok(Self::Same(match action {
+            BulkAction::Invite | BulkAction::InviteAgain => {
+                check_can_mail(state, "invitations")?;
+                UserStep::Invite { is_again: action == BulkAction::InviteAgain }
+            }
+            BulkAction::EndInvitation => UserStep::EndInvitation(None),
+            BulkAction::Unlock => UserStep::Unlock,
+            BulkAction::EndBypass => UserStep::EndBypass,
+            BulkAction::Disable => edit(ProfileEdit::disabling()),
+            BulkAction::Enable => edit(ProfileEdit { enabled: Some(true), ..unedited }),
+            BulkAction::Join => edit(ProfileEdit { join: Vec::from_iter(group), ..unedited }),
+            BulkAction::Leave => edit(ProfileEdit { leave: Vec::from_iter(group), ..unedited }),
+            BulkAction::Block => {
+                let until = match options.until {
+                    Some(_) => end(state, options)?,
+                    None => state.default_block_ms().map(|ms| clock::now().plus_ms(ms)),
+                };
+                UserStep::Act(Action::Block { reason: reason()?, until })
+            }
+            BulkAction::Unblock => UserStep::Act(Action::Unblock { reason: optional, only: None }),
+            BulkAction::Bypass => UserStep::Act(Action::Bypass { reason: reason()? }),
+            BulkAction::RevokePass => UserStep::Act(Action::RevokePass),
+            BulkAction::SignOut => UserStep::Act(Action::SignOut),
+            BulkAction::Disconnect => UserStep::Act(Action::Disconnect),
+            BulkAction::ForgetBrowsers => UserStep::Act(Action::ForgetBrowsers),
+            BulkAction::Note => UserStep::Act(Action::AddNote(reason()?)),
+            BulkAction::Hold => UserStep::Act(Action::Hold(reason()?)),
+            BulkAction::Release => UserStep::Act(Action::Release(None)),
+            BulkAction::Exempt => UserStep::Act(Action::Exempt {
+                client: client()?,
+                reason: reason()?,
+                until: end(state, options)?,
+            }),
+            BulkAction::Unexempt => {
+                UserStep::Act(Action::Unexempt { client: client()?, only: None })
+            }
+            BulkAction::Unlink => UserStep::Act(Action::Unlink),
+            BulkAction::Delete => UserStep::Act(Action::Delete),
+            BulkAction::SetEndDate => {
+                return Ok(Self::EndDate(end_date_text(state, end(state, options)?)));
+            }
+            BulkAction::RemoveMethods => {
+                return Ok(Self::Remove(removal(options)?, Activity::of(state)));
+            }
+        }))
+    }
+
+    fn steps(&self, state: &State, id: UserId, user: &User) -> Vec<Step> {
+        let steps = match self {
+            Self::Same(step) => vec![step.clone()],
+            Self::EndDate(date) => {
+                let valid_until =
+                    Some((end_date_text(state, user.profile.valid_until), date.clone()));
+                vec![UserStep::Edit(Box::new(ProfileEdit {
+                    valid_until,
+                    ..ProfileEdit::default()
+                }))]
+            }
+            &Self::Remove(rule, ref activity) => {
+                let devices = rule.devices(state, activity, user).into_iter();
+                devices.map(|device| UserStep::Act(Action::RemoveMethod { device, rule })).collect()
+            }
+        };
+        steps.into_iter().map(|step| Step::Change(id, step)).collect()
+    }
+}
+
+/// Refuses an option that `action` would ignore.
+fn check_used(action: BulkAction, options: &BulkOptions) -> Result<(), AdminError> {
+    use BulkAction::{
+        Block, Bypass, Exempt, Hold, Note, RemoveMethods, SetEndDate, Unblock, Unexempt,
+    };
+    let BulkOptions { reason, until, application, method, unused_days, outdated, including_last } =
+        options;
+    let uses: [(&str, bool, &[BulkAction]); 7] = [
+        ("reason", reason.is_some(), &[Block, Unblock, Bypass, Hold, Exempt, Note]),
+        ("until", until.is_some(), &[Block, Exempt, SetEndDate]),
+        ("application", application.is_some(), &[Exempt, Unexempt]),
+        ("method", method.is_some(), &[RemoveMethods]),
+        ("unused_days", unused_days.is_some(), &[RemoveMethods]),
+        ("outdated", *outdated, &[RemoveMethods]),
+        ("including_last", *including_last, &[RemoveMethods]),
+    ];
+    match uses.into_iter().find(|(_, is_given, actions)| *is_given && !actions.contains(&action)) {
+        Some((option, ..)) => {
+            Err(AdminError::field(option, format!("{action} does not take the option {option}")))
+        }
+        None => Ok(()),
+    }
+}
+
+/// The end of the last day in `options`. `None`: there is no end.
+fn end(state: &State, options: &BulkOptions) -> Result<Option<Timestamp>, AdminError> {
+    let date =
+        options.until.as_deref().ok_or_else(|| AdminError::field("until", "enter an end date"))?;
+    let end = parse_end_date(state, "until", date, None)?;
+    if end.is_some_and(|end| end <= clock::now()) {
+        let reason = format!("the end date {date} is in the past; enter today or a later date");
+        return Err(AdminError::field("until", reason));
+    }
+    Ok(end)
+}
+
+fn removal(options: &BulkOptions) -> Result<Removal, AdminError> {
+    let BulkOptions { method, unused_days, outdated, including_last, .. } = *options;
+    if method.is_none() && unused_days.is_none() && !outdated && !including_last {
+        return Err(AdminError::field(
+            "method",
+            "select a method, or a number of days without use",
+        ));
+    }
+    Ok(Removal { method, unused_days, outdated, including_last })
+}

@@ -1,0 +1,375 @@
+//! The steps of a job. Each becomes one command, or none if it is done already.
+//!
+//! A step names its user by id, so a new name or a namesake does not mislead it. It never overwrites
+//! what somebody has changed since it was planned. So undoing a step is just another step.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use watchword_admin_kit::caller::read_modify_write::guarded;
+use watchword_admin_kit::error::done;
+use watchword_admin_kit::group::name_check::check_group_names;
+use watchword_admin_kit::mail::invitation::{invitation_mail, usual_ms};
+use watchword_admin_kit::mail::reminder::code_of;
+use watchword_admin_kit::{AdminError, Caller};
+use watchword_api::ImportRow;
+use watchword_base::clock;
+use watchword_base::error_chain::chain;
+use watchword_core::access::actor::Actor;
+use watchword_core::command::{
+    AddDevice, ChangeNames, ChangeUser, DeleteUser, DiscardToken, GrantBypass, InviteApp,
+    NewDevice, RecordVersion, RevokeDevice, UnblockUser, WithdrawInvitation,
+};
+use watchword_core::id::{DeviceId, UserId};
+use watchword_core::provider::Medium;
+use watchword_core::revert::UserPart;
+use watchword_core::user::UserEntry;
+use watchword_core::user::activation::CodeDigest;
+use watchword_core::user::device::Kind;
+use watchword_core::user::name_index::FullName;
+use watchword_core::user::reminder::CodeSeed;
+use watchword_core::{Command, Entry, Refusal, State};
+
+use super::Jobs;
+use super::account::Account;
+use super::action::{self, Action};
+use super::later_changes::LaterChanges;
+use crate::user::import::row_addition;
+use crate::user::invitation::{OUTRANKS_MAIL, check_not_expired, check_usable};
+use crate::user::profile_edit::ProfileEdit;
+use crate::user::view;
+
+/// How long a mail server may take for one invitation.
+const MAIL_TIMEOUT: Duration = Duration::from_secs(30);
+
+#[derive(Clone, Serialize, Deserialize)]
+pub enum Step {
+    /// `is_shared`: an earlier row has the same name, with another domain.
+    #[serde(skip)]
+    Add {
+        row: Box<ImportRow>,
+        is_shared: bool,
+    },
+    /// Removes a device that still belongs to this user, or is still in stock.
+    Revoke {
+        device: DeviceId,
+        owner: Option<UserId>,
+    },
+    Change(UserId, UserStep),
+    /// Brings a deleted user back.
+    Restore(UserId),
+}
+
+/// What is done to a user who exists.
+#[derive(Clone, Serialize, Deserialize)]
+pub enum UserStep {
+    /// Only if the user is still like this.
+    Delete(Box<Account>),
+    Edit(Box<ProfileEdit>),
+    AddNames(Vec<String>),
+    RemoveNames(Vec<String>),
+    #[serde(skip)]
+    AddPhone(Box<NewDevice>),
+    Invite {
+        is_again: bool,
+    },
+    /// Only the invitation with this digest, if there is one.
+    EndInvitation(Option<CodeDigest>),
+    Unlock,
+    EndBypass,
+    Act(Action),
+}
+
+/// What a step does to a state.
+pub struct Plan {
+    pub command: Command,
+    pub(super) undo: Vec<Step>,
+    /// What it leaves out.
+    pub(super) remark: Option<String>,
+    /// Must be mailed before the command is proposed.
+    pub(super) invitation: Option<NewInvitation>,
+    /// Whether it only records a decision that leaves the user as before.
+    pub(super) only_confirms: bool,
+}
+
+pub(super) struct NewInvitation {
+    user: UserId,
+    code: String,
+    pub(super) digest: CodeDigest,
+    pub(super) seed: CodeSeed,
+    pub(super) for_ms: u64,
+}
+
+impl Step {
+    /// Whether it must wait for others of its kind. Hashing passwords competes with logins. And the
+    /// check that an owner remains asks directories, which `apply` cannot repeat.
+    pub(super) fn needs_turn(&self, state: &State) -> bool {
+        match self {
+            Self::Add { row, .. } => row.user.password.is_some(),
+            Self::Revoke { owner, .. } => owner.is_some_and(|id| !state.grants(id).is_empty()),
+            Self::Change(id, _) => !state.grants(*id).is_empty(),
+            Self::Restore(_) => false,
+        }
+    }
+
+    /// Whether it may be written to a disk. What an import adds can hold passwords and keys.
+    pub(super) fn can_be_saved(&self) -> bool {
+        !matches!(self, Self::Add { .. } | Self::Change(_, UserStep::AddPhone(_)))
+    }
+}
+
+impl Plan {
+    pub fn of(command: impl Into<Command>, undo: impl IntoIterator<Item = Step>) -> Self {
+        let (command, undo) = (command.into(), undo.into_iter().collect());
+        Self { command, undo, remark: None, invitation: None, only_confirms: false }
+    }
+}
+
+impl Jobs {
+    /// What `step` does to `state`. `None`: there is nothing to do.
+    pub async fn plan(
+        &self,
+        worker: &Caller,
+        state: &State,
+        step: &Step,
+        later: &LaterChanges,
+    ) -> Result<Option<Plan>, AdminError> {
+        match *step {
+            Step::Add { ref row, is_shared } => {
+                let command = row_addition(worker, state, ImportRow::clone(row), is_shared).await?;
+                self.plan_addition(state, command).map(Some)
+            }
+            Step::Revoke { device, owner } => {
+                let is_there = state.device(device).is_some_and(|held| held.user == owner);
+                if owner.is_none() && state.rules().fingerprints_secrets {
+                    let is_left = is_there || state.reserves_token_key(device);
+                    return Ok(is_left.then(|| Plan::of(DiscardToken { device }, [])));
+                }
+                Ok(is_there.then(|| Plan::of(RevokeDevice { device }, [])))
+            }
+            Step::Restore(user) => Ok(action::restore(state, user)),
+            Step::Change(id, ref step) => match state.user(id) {
+                Some(user) => self.plan_change(worker, state, (id, user), step, later),
+                None if matches!(step, UserStep::Delete(_) | UserStep::Act(Action::Delete)) => {
+                    Ok(None)
+                }
+                None => Err(left("the user no longer exists")),
+            },
+        }
+    }
+
+    /// Tries `steps` on a `copy` of the state. Returns whether they change anything.
+    pub(super) async fn rehearse_steps(
+        &self,
+        worker: &Caller,
+        copy: &mut State,
+        steps: &[Step],
+    ) -> Result<bool, AdminError> {
+        let later = LaterChanges::default();
+        let mut has_changed = false;
+        for step in steps {
+            if let Some(plan) = self.plan(worker, copy, step, &later).await? {
+                worker.check(copy, &plan.command)?;
+                check_group_names(copy, &plan.command)?;
+                rehearse(copy, plan.command)?;
+                has_changed = true;
+            }
+        }
+        Ok(has_changed)
+    }
+
+    fn plan_addition(&self, state: &State, command: Command) -> Result<Plan, AdminError> {
+        let Command::AddUser(added) = &command else { return Err(AdminError::UnexpectedResult) };
+        let mut after = state.clone();
+        rehearse(&mut after, command.clone())?;
+        let delete = UserStep::Delete(Box::new(self.account_of(&after, added.id)?));
+        // When its user is deleted, a token goes into stock, or its key may be reserved.
+        let tokens = added.devices.iter().filter(|device| matches!(device.kind, Kind::Oath { .. }));
+        let tokens = tokens.map(|token| Step::Revoke { device: token.id, owner: None });
+        let undo: Vec<_> = [Step::Change(added.id, delete)].into_iter().chain(tokens).collect();
+        Ok(Plan::of(command, undo))
+    }
+
+    fn plan_change(
+        &self,
+        worker: &Caller,
+        state: &State,
+        (user, record): UserEntry<'_>,
+        step: &UserStep,
+        later: &LaterChanges,
+    ) -> Result<Option<Plan>, AdminError> {
+        let now = clock::now().max(state.time());
+        let if_unchanged = |command: Command| guarded(RecordVersion::user(state, user), command);
+        let undoing = |step: UserStep| [Step::Change(user, step)];
+        let held = |names: &[String], is_held: bool| -> Result<Vec<FullName>, AdminError> {
+            let names = names.iter().map(|name| FullName::canonical(name));
+            let mut names = names.collect::<Result<Vec<_>, _>>()?;
+            names.retain(|name| record.names.contains(name) == is_held);
+            Ok(names)
+        };
+        let is_own = matches!(worker.context.actor, Actor::Administrator { user: own, .. } | Actor::Session { user: own, .. } if own == user);
+        let invitation = state.activations().of_user(user, now).map(|open| open.digest);
+        Ok(match step {
+            UserStep::Delete(account) => {
+                if self.account_of(state, user)? != **account {
+                    return Err(left(
+                        "the user's account, invitation or token usage changed after the job \
+                         was created",
+                    ));
+                }
+                Some(Plan::of(if_unchanged(DeleteUser { user }.into()), []))
+            }
+            // A repeated decision is recorded, so that no undo or revert of an earlier one overrides it.
+            UserStep::Edit(edit)
+                if !later.is_undo
+                    && let Some(change) = edit.confirmation(state, record) =>
+            {
+                let command = if_unchanged(ChangeUser { user, change }.into());
+                Some(Plan { only_confirms: true, ..Plan::of(command, []) })
+            }
+            UserStep::Edit(edit) => {
+                let (mut edit, mut overtaken) =
+                    edit.left_for(state, record, later.fields_of(user), &later.former_groups);
+                if later.is_undo
+                    && later.has_edited(user, UserPart::EndDate)
+                    && edit.valid_until.take().is_some()
+                {
+                    overtaken.push("end date");
+                }
+                let remark = (!overtaken.is_empty()).then(|| {
+                    format!(
+                        "{} changed or confirmed since the job was created",
+                        overtaken.join(" and ")
+                    )
+                });
+                if edit == ProfileEdit::default() {
+                    return remark.map_or(Ok(None), |remark| Err(left(&remark)));
+                }
+                if is_own && edit.enabled == Some(false) {
+                    return Err(left("you cannot disable your own account in a bulk operation"));
+                }
+                let command = ChangeUser { user, change: edit.change(state, record)? }.into();
+                let undo = undoing(UserStep::Edit(Box::new(edit.reversed())));
+                Some(Plan { remark, ..Plan::of(if_unchanged(command), undo) })
+            }
+            UserStep::AddNames(names) => {
+                let add = held(names, false)?;
+                let undo =
+                    undoing(UserStep::RemoveNames(add.iter().map(ToString::to_string).collect()));
+                (!add.is_empty()).then(|| {
+                    Plan::of(
+                        if_unchanged(ChangeNames { user, add, remove: Vec::new() }.into()),
+                        undo,
+                    )
+                })
+            }
+            UserStep::RemoveNames(names) => {
+                let remove = held(names, true)?;
+                (!remove.is_empty())
+                    .then(|| Plan::of(ChangeNames { user, add: Vec::new(), remove }, []))
+            }
+            UserStep::AddPhone(phone) => {
+                let undo = [Step::Revoke { device: phone.id, owner: Some(user) }];
+                Some(Plan::of(
+                    AddDevice { user: Some(user), device: NewDevice::clone(phone) },
+                    undo,
+                ))
+            }
+            UserStep::Invite { is_again: false } if invitation.is_some() => None,
+            UserStep::Invite { .. } => {
+                Some(self.plan_invitation(worker, state, (user, record), invitation.is_some())?)
+            }
+            UserStep::EndInvitation(digest) => {
+                let is_open = match digest {
+                    Some(_) if invitation.is_some() && invitation != *digest => {
+                        return Err(left("the user has a newer invitation"));
+                    }
+                    Some(_) => invitation.is_some(),
+                    None => invitation.is_some() || state.reminder(user).is_some(),
+                };
+                is_open.then(|| Plan::of(WithdrawInvitation { user }, []))
+            }
+            // A block has a reason that somebody should read first.
+            UserStep::Unlock if !view(state, user, record).can_be_unlocked() => None,
+            UserStep::Unlock => {
+                state.check_unlock(&worker.context.actor, user, now)?;
+                let unlock = UnblockUser { user, reason: "".into(), by: worker.caller_name(state) };
+                Some(Plan::of(if_unchanged(unlock.into()), []))
+            }
+            UserStep::Act(action) if is_own && action.signs_out() => {
+                return Err(left("you cannot do this to your own account in a bulk operation"));
+            }
+            UserStep::Act(action) => {
+                let plan = action.plan(state, (user, record), worker.caller_name(state))?;
+                if plan.is_some() && matches!(action, Action::Unblock { .. }) {
+                    state.check_unlock(&worker.context.actor, user, now)?;
+                }
+                plan
+            }
+            // A bypass that ends at once replaces it.
+            UserStep::EndBypass => record.unexpired_bypass(now).map(|_| {
+                let (reason, by) = ("withdrawn".into(), worker.caller_name(state));
+                Plan::of(GrantBypass { user, reason, by, for_ms: 0 }, [])
+            }),
+        })
+    }
+
+    fn plan_invitation(
+        &self,
+        worker: &Caller,
+        state: &State,
+        (user, record): UserEntry<'_>,
+        has_earlier: bool,
+    ) -> Result<Plan, AdminError> {
+        if !record.enabled {
+            return Err(left("the user is disabled"));
+        }
+        if record.profile.mail.is_empty() {
+            return Err(left("the user has no email address"));
+        }
+        if state.outranks_a_supplier(user) {
+            return Err(left(OUTRANKS_MAIL));
+        }
+        check_not_expired(record)?;
+        check_usable(state, record)?;
+        // Further codes would push out earlier ones.
+        if !has_earlier && state.invitation_room(clock::now()) == 0 {
+            return Err(left("too many pending invitations; try again after some are used"));
+        }
+        let (seed, for_ms, by) = (worker.draw()?, usual_ms(state), worker.caller_name(state));
+        let (code, digest) = code_of(&self.replica.keys, &seed)?;
+        // The earlier code cannot be brought back, so undoing would leave the user with none.
+        let undo =
+            (!has_earlier).then_some(Step::Change(user, UserStep::EndInvitation(Some(digest))));
+        let plan = Plan::of(
+            InviteApp { digest, user, by, for_ms, replaces: None, chooses_password: false },
+            undo,
+        );
+        Ok(Plan { invitation: Some(NewInvitation { user, code, digest, seed, for_ms }), ..plan })
+    }
+
+    /// Mails the invitation that `command` will make.
+    pub(super) async fn mail_ahead(
+        &self,
+        state: &State,
+        command: Command,
+        invitation: &NewInvitation,
+    ) -> Result<(), AdminError> {
+        let mut after = state.clone();
+        rehearse(&mut after, command)?;
+        let mail = invitation_mail(&after, invitation.user, &invitation.code, false, after.time());
+        let (mail, carriers) = (mail.ok_or(Refusal::UserUnknown)?, after.carriers(Medium::Mail));
+        let sent = self.deliveries.send(&carriers, &mail, MAIL_TIMEOUT).await;
+        sent.map(drop).map_err(|error| left(&format!("cannot send the email: {}", chain(&error))))
+    }
+}
+
+/// Applies a command to a copy of the state.
+pub(super) fn rehearse(copy: &mut State, command: Command) -> Result<(), AdminError> {
+    done(copy.apply(u64::MAX, &Entry { time: clock::now(), command }))
+}
+
+/// The reason for which a user is left out.
+pub(super) fn left(reason: &str) -> AdminError {
+    AdminError::Conflict(reason.to_owned())
+}
