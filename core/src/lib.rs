@@ -10,14 +10,15 @@
 pub mod access;
 pub mod alone;
 pub mod backup;
-/// The clients that ask on a user's behalf: VPN gateways and other RADIUS clients.
 pub mod campaign;
+/// The clients that ask on a user's behalf: VPN gateways and other RADIUS clients.
 pub mod client;
 /// Everything that can be written into the log.
 pub mod command;
 /// The id of the data key that seals each secret.
 pub mod data_key;
 pub mod directory;
+mod expiring;
 /// The pure rules of each factor.
 pub mod factor;
 pub mod fingerprint;

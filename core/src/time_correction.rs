@@ -15,15 +15,13 @@ use crate::limits::{CHALLENGE_MS_MAX, TIME_AHEAD_MS};
 use crate::login::attempt::{Acceptance, Attempts, Verdict};
 use crate::login::challenge::AnsweredChallenges;
 use crate::login::challenge::burst::BurstAnswers;
-use crate::login::challenge::held_reply::HeldReplies;
 use crate::login::challenge::open_challenge::OpenChallenges;
-use crate::login::challenge::sms_dedup::{SeenSms, SmsDedup};
+use crate::login::challenge::sms_dedup::SeenSms;
 use crate::login::challenge::unfinished::UnfinishedLogins;
 use crate::login::lockout::denied_input::DeniedInput;
 use crate::login::lockout::guess_budget::Guesses;
 use crate::login::memory::habits::Habits;
-use crate::login::memory::recent_accepts::{AcceptedLogin, AcceptedLogins};
-use crate::login::memory::remembered::RecentLogins;
+use crate::login::memory::recent_accepts::AcceptedLogin;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -258,11 +256,9 @@ impl State {
         sources.correct_time(shift);
         // No backup must wait for a time that only a wrong clock has reached.
         backups.restart(now);
-        let heard = sms_dedup.iter().map(|one| SeenSms { at: shift.moment(one.at), ..one });
-        *sms_dedup = SmsDedup::from_records(heard.collect::<Vec<_>>());
-        let accepted = accepted_logins.iter();
-        let accepted = accepted.map(|one| AcceptedLogin { since: shift.moment(one.since), ..*one });
-        *accepted_logins = AcceptedLogins::from_records(accepted.collect::<Vec<_>>());
+        sms_dedup.0.rewrite(|seen| Some(SeenSms { at: shift.moment(seen.at), ..*seen }));
+        accepted_logins
+            .rewrite(|login| Some(AcceptedLogin { since: shift.moment(login.since), ..*login }));
         settings.correct_time(shift);
         attempts.correct_time(shift);
         events.correct_time(shift);
@@ -274,12 +270,10 @@ impl State {
         // Keeps the answers to challenges that could still be shown again.
         let answered = answered_challenges.iter().filter(|one| !shift.outlives(one.expires));
         *answered_challenges = AnsweredChallenges::from_records(answered.collect());
-        let held = held_replies.iter().filter(|one| !shift.outlives(one.expires)).cloned();
-        *held_replies = HeldReplies::from_records(held.collect());
+        held_replies.retain(|reply| !shift.outlives(reply.expires));
         let open = open_challenges.iter().filter(|open| !shift.is_ahead(open.opened)).cloned();
         *open_challenges = OpenChallenges::from_records(open.collect());
-        let recent = recent_logins.iter().filter(|login| !shift.is_ahead(login.since)).cloned();
-        *recent_logins = RecentLogins::from_records(recent.collect());
+        recent_logins.retain(|login| !shift.is_ahead(login.since));
         browsers.correct_time(shift);
         setup.correct_time(shift);
         let guessed =

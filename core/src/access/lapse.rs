@@ -174,7 +174,7 @@ impl State {
         for LapsedGrant { user, record } in lapsed {
             match record {
                 GrantRecord::Session(id) => _ = self.accesses.end(id, now),
-                GrantRecord::Tokens(id) => self.accesses.at_clients.remove(id),
+                GrantRecord::Tokens(id) => _ = self.accesses.at_clients.remove(&id),
                 GrantRecord::ApplicationSession { client, sid } => {
                     self.accesses.logouts.end_of(user, |at, it| (at, it) == (client, sid), now);
                 }
@@ -271,7 +271,7 @@ impl State {
             Some(StoredGrant::Session { id, user: access.person()?, access })
         });
         sessions
-            .chain(accesses.at_clients.iter().map(StoredGrant::Tokens))
+            .chain(accesses.at_clients.iter().map(|tokens| StoredGrant::Tokens(tokens)))
             .chain(accesses.logouts.all_entered().map(StoredGrant::ApplicationSession))
             .chain(self.gateways.sessions.iter().map(StoredGrant::GatewaySession))
     }

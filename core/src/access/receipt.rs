@@ -6,10 +6,10 @@
 
 use std::sync::Arc;
 
+use crate::expiring::{Expiring, ExpiringTable, Index};
 use crate::id::{RequestId, UserId};
 use crate::limits::{KEPT_BYTES_MAX, RECEIPTS_MAX, REPETITION_MS};
 use crate::mutant::Mutant;
-use crate::persistent_map::OrdMap;
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -61,11 +61,31 @@ pub struct EarlierKeys {
 /// The receipts of the latest requests.
 #[derive(Clone, Default)]
 pub struct Receipts {
-    by_request: OrdMap<RequestId, Arc<Receipt>>,
-    by_end: OrdMap<(Timestamp, RequestId), ()>,
-    /// Bytes of all answers.
-    bytes: usize,
+    pub(crate) table: ExpiringTable<Arc<Receipt>, AnswerBytes>,
     pub(crate) earlier: EarlierKeys,
+}
+
+/// The size of all answers.
+#[derive(Clone, Default)]
+pub(crate) struct AnswerBytes(usize);
+
+impl Expiring for Arc<Receipt> {
+    type Key = RequestId;
+    type Time = Timestamp;
+
+    fn time_and_key(&self) -> (Timestamp, Self::Key) {
+        (self.until, self.request)
+    }
+}
+
+impl Index<Arc<Receipt>> for AnswerBytes {
+    fn insert(&mut self, receipt: &Arc<Receipt>) {
+        self.0 += receipt.bytes();
+    }
+
+    fn remove(&mut self, receipt: &Arc<Receipt>) {
+        self.0 -= receipt.bytes();
+    }
 }
 
 impl Receipt {
@@ -85,7 +105,7 @@ impl Receipt {
 impl Receipts {
     /// The receipt of `request`. It may have ended.
     pub fn get(&self, request: RequestId) -> Option<&Arc<Receipt>> {
-        self.by_request.get(&request)
+        self.table.record(&request)
     }
 
     /// The earlier request keys that a receipt may need at `now`.
@@ -95,20 +115,17 @@ impl Receipts {
 
     /// Adds or replaces a receipt.
     pub(crate) fn put(&mut self, receipt: Receipt, now: Timestamp) {
-        self.insert(receipt.into());
+        self.table.insert(receipt.into());
         self.forget_expired(now);
     }
 
     /// Drops the receipts that have ended at `now`; if there are still too many, also those that end
     /// first.
     pub(crate) fn forget_expired(&mut self, now: Timestamp) {
-        while let Some(&(_, first)) = self.by_end.get_min().map(|(key, ())| key) {
-            let is_full = self.by_end.len() > RECEIPTS_MAX || self.bytes > KEPT_BYTES_MAX;
-            if !is_full && self.get(first).is_some_and(|receipt| receipt.counts_at(now)) {
-                break;
-            }
-            self.remove(first);
-        }
+        self.table.evict_while(|table, until| {
+            let has_ended = until <= now && !Mutant::RepeatForEver.is_active();
+            has_ended || table.count() > RECEIPTS_MAX || table.index().0 > KEPT_BYTES_MAX
+        });
         if self.earlier.until <= now {
             self.earlier = EarlierKeys::default();
         }
@@ -116,48 +133,19 @@ impl Receipts {
 
     /// Drops the answers that show `user`. The receipts stay, so that no copy adds the person again.
     pub(crate) fn erase(&mut self, user: UserId) {
-        self.replace(|receipt| match receipt.answer {
-            KeptAnswer::Sealed { about, .. } if about == Some(user) => {
-                Some(Receipt { answer: KeptAnswer::Erased, ..receipt.clone() })
+        for receipt in self.table.clone().iter() {
+            if matches!(receipt.answer, KeptAnswer::Sealed { about, .. } if about == Some(user)) {
+                self.table.insert(Arc::new(Receipt { answer: KeptAnswer::Erased, ..**receipt }));
             }
-            KeptAnswer::Sealed { .. } | KeptAnswer::Missing | KeptAnswer::Erased => None,
-        });
+        }
     }
 
     /// Corrects the ends that a clock has set while it ran ahead.
     pub(crate) fn correct_time(&mut self, shift: Shift) {
-        self.replace(|receipt| {
-            let since = Timestamp(receipt.until.0.saturating_sub(REPETITION_MS));
-            Some(Receipt { until: shift.end(since, receipt.until), ..receipt.clone() })
+        self.table.rewrite(|receipt| {
+            let until = shift.end(receipt.until.minus_ms(REPETITION_MS), receipt.until);
+            Some(Arc::new(Receipt { until, ..Receipt::clone(receipt) }))
         });
-    }
-
-    fn replace(&mut self, changed: impl Fn(&Receipt) -> Option<Receipt>) {
-        let all: Vec<_> = self.by_request.iter().filter_map(|(_, one)| changed(one)).collect();
-        all.into_iter().for_each(|receipt| self.insert(receipt.into()));
-    }
-
-    fn insert(&mut self, receipt: Arc<Receipt>) {
-        self.remove(receipt.request);
-        self.bytes += receipt.bytes();
-        self.by_end.insert((receipt.until, receipt.request), ());
-        self.by_request.insert(receipt.request, receipt);
-    }
-
-    fn remove(&mut self, request: RequestId) {
-        let Some(receipt) = self.by_request.remove(&request) else { return };
-        self.bytes -= receipt.bytes();
-        self.by_end.remove(&(receipt.until, request));
-    }
-
-    pub(crate) fn to_parts(&self) -> (EarlierKeys, Vec<Arc<Receipt>>) {
-        (self.earlier.clone(), self.by_request.iter().map(|(_, one)| one.clone()).collect())
-    }
-
-    pub(crate) fn from_parts((earlier, all): (EarlierKeys, Vec<Arc<Receipt>>)) -> Self {
-        let mut receipts = Self { earlier, ..Self::default() };
-        all.into_iter().for_each(|receipt| receipts.insert(receipt));
-        receipts
     }
 }
 
@@ -182,7 +170,7 @@ mod tests {
     fn what_has_ended_is_dropped_and_what_ends_first_gives_way() {
         let mut receipts = Receipts::default();
         let kept = |receipts: &Receipts| -> Vec<u8> {
-            receipts.by_request.iter().map(|(request, _)| request.0[0]).collect()
+            receipts.table.iter().map(|receipt| receipt.request.0[0]).collect()
         };
         receipts.put(receipt(1, 10, 5), Timestamp(0));
         receipts.put(receipt(2, 90, KEPT_BYTES_MAX / 2), Timestamp(9));
@@ -190,6 +178,9 @@ mod tests {
         receipts.put(receipt(3, 80, KEPT_BYTES_MAX / 2), Timestamp(10));
         assert_eq!(kept(&receipts), [2, 3]);
         receipts.put(receipt(4, 99, 1), Timestamp(10));
-        assert_eq!((kept(&receipts), receipts.bytes), (vec![2, 4], KEPT_BYTES_MAX / 2 + 1));
+        assert_eq!(
+            (kept(&receipts), receipts.table.index().0),
+            (vec![2, 4], KEPT_BYTES_MAX / 2 + 1)
+        );
     }
 }

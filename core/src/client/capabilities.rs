@@ -9,17 +9,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use ipnet::IpNet;
 
 use crate::client::{Client, RadiusCapabilities, RadiusClient, Requirement};
+use crate::expiring::{Expiring, ExpiringTable};
 use crate::id::ClientId;
 use crate::limits::CAPABILITIES_MAX;
-use crate::persistent_map::OrdMap;
 use crate::state::State;
 
 /// A digest of the name that a gateway gives itself in its requests. Zero if it gives none, or if the
 /// cluster does not tell gateways apart yet.
 pub type GatewayMark = u64;
-
-/// One gateway of a client.
-type Key = (ClientId, IpAddr, GatewayMark);
 
 /// The capabilities of one gateway at one address of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,24 +29,22 @@ pub(crate) struct AddressCapabilities {
     pub(crate) since: u64,
 }
 
-impl AddressCapabilities {
-    fn key(&self) -> Key {
-        (self.client, self.address, self.gateway)
+impl Expiring for AddressCapabilities {
+    type Key = (ClientId, IpAddr, GatewayMark);
+    type Time = u64;
+
+    fn time_and_key(&self) -> (u64, Self::Key) {
+        (self.since, (self.client, self.address, self.gateway))
     }
 }
 
 /// The capabilities of all gateways that are remembered.
-#[derive(Clone, Default)]
-pub(crate) struct CapabilityTable {
-    by_address: OrdMap<Key, AddressCapabilities>,
-    by_age: OrdMap<(u64, Key), ()>,
-}
+pub(crate) type CapabilityTable = ExpiringTable<AddressCapabilities>;
 
 impl CapabilityTable {
     /// The gateways at one address, the one without a name first.
     fn at(&self, client: ClientId, address: IpAddr) -> impl Iterator<Item = &AddressCapabilities> {
-        let all = self.by_address.range((client, address, 0)..);
-        let all = all.map(|(_, known)| known);
+        let all = self.iter_from((client, address, 0));
         all.take_while(move |known| known.client == client && known.address == address)
     }
 
@@ -68,14 +63,13 @@ impl CapabilityTable {
     fn of_client(&self, client: ClientId) -> impl Iterator<Item = &AddressCapabilities> {
         // This is the lowest of all addresses.
         let first = (client, IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
-        let all = self.by_address.range(first..);
-        all.take_while(move |((other, ..), _)| *other == client).map(|(_, known)| known)
+        self.iter_from(first).take_while(move |known| known.client == client)
     }
 
     /// Adds capabilities to those of a gateway. If there are too many gateways, drops the one that was
     /// learnt first.
     pub(crate) fn learn(&mut self, shown: AddressCapabilities) {
-        let known = match self.by_address.get(&shown.key()) {
+        let known = match self.record(&shown.key()) {
             Some(&known) => AddressCapabilities {
                 capabilities: known.capabilities.or(shown.capabilities),
                 ..known
@@ -83,40 +77,13 @@ impl CapabilityTable {
             None => shown,
         };
         self.insert(known);
-        while self.by_address.len() > CAPABILITIES_MAX
-            && let Some(&(_, key)) = self.by_age.get_min().map(|(key, ())| key)
-        {
-            self.forget(key);
-        }
-    }
-
-    fn insert(&mut self, known: AddressCapabilities) {
-        self.by_address.insert(known.key(), known);
-        self.by_age.insert((known.since, known.key()), ());
-    }
-
-    fn forget(&mut self, key: Key) {
-        if let Some(known) = self.by_address.remove(&key) {
-            self.by_age.remove(&(known.since, key));
-        }
+        self.shrink_to(CAPABILITIES_MAX);
     }
 
     /// Drops the addresses of a client for which `stays` is false.
-    pub(crate) fn retain(&mut self, client: ClientId, stays: impl Fn(IpAddr) -> bool) {
+    pub(crate) fn retain_addresses(&mut self, client: ClientId, stays: impl Fn(IpAddr) -> bool) {
         let gone = self.of_client(client).filter(|known| !stays(known.address));
-        let gone: Vec<_> = gone.map(AddressCapabilities::key).collect();
-        gone.into_iter().for_each(|key| self.forget(key));
-    }
-
-    /// Returns the capabilities of all addresses, by client and address.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &AddressCapabilities> {
-        self.by_address.iter().map(|(_, known)| known)
-    }
-
-    pub(crate) fn from_records(records: impl IntoIterator<Item = AddressCapabilities>) -> Self {
-        let mut capabilities = Self::default();
-        records.into_iter().for_each(|known| capabilities.insert(known));
-        capabilities
+        self.remove_all(gone.map(Expiring::key).collect());
     }
 }
 
@@ -136,7 +103,7 @@ impl State {
     pub fn is_new_device(&self, id: ClientId, address: IpAddr, gateway: GatewayMark) -> bool {
         gateway != 0
             && self.rules().learns_by_gateway
-            && !self.capabilities.by_address.contains_key(&(id, address, gateway))
+            && self.capabilities.record(&(id, address, gateway)).is_none()
             && !self.has_several_devices(id, address)
     }
 

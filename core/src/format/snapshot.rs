@@ -13,33 +13,23 @@ use super::stored::Stored;
 use super::v2::SideTables;
 use crate::access::Accesses;
 use crate::access::idempotency::Requests;
-use crate::access::receipt::Receipts;
-use crate::client::capabilities::CapabilityTable;
 use crate::client::index::ClientIndex;
-use crate::gateway::GatewaySessions;
+use crate::expiring::{Expiring, ExpiringTable, Index};
 use crate::history::History;
 use crate::history::event::Events;
 use crate::login::attempt::Attempts;
 use crate::login::challenge::AnsweredChallenges;
-use crate::login::challenge::burst::BurstAnswers;
-use crate::login::challenge::held_reply::HeldReplies;
 use crate::login::challenge::open_challenge::OpenChallenges;
-use crate::login::challenge::sms_dedup::SmsDedup;
-use crate::login::challenge::unfinished::UnfinishedLogins;
-use crate::login::lockout::stored_passcode::StoredPasscodeTable;
-use crate::login::memory::recent_accepts::AcceptedLogins;
+use crate::login::challenge::sms_dedup::{SeenSms, SmsDedup};
 use crate::login::memory::redemption::Redemptions;
-use crate::login::memory::remembered::RecentLogins;
-use crate::login::memory::remembered_browser::RememberedBrowsers;
 use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
 use crate::sha256::Sha256;
 use crate::state::State;
 use crate::user::activation::Activations;
 use crate::user::device::{Device, Oath};
-use crate::user::enrolment::Enrolments;
 use crate::user::notice::Notices;
-use crate::web::{ClientSessions, EntraLinks};
+use crate::web::EntraLinks;
 
 /// The bytes are no state.
 #[derive(Debug, thiserror::Error)]
@@ -88,7 +78,7 @@ parts! { |state, side|
     2.. => state.attempts.explanations, state.enrolments, state.notices;
     2 => side.app_tokens, side.replaces;
     2.. => state.forwarded;
-    3.. => state.receipts, state.activations.reminders;
+    3.. => state.receipts.earlier, state.receipts.table, state.activations.reminders;
     3.. => state.setup;
     3.. => state.history.salt_source, state.history.unsalted_until, state.history.unsealed_until;
     3.. => state.https;
@@ -112,7 +102,7 @@ parts! { |state, side|
     5.. => state.transactions.bindings, state.transactions.first_cluster;
     5.. => state.gateways.coverage.sightings, state.gateways.coverage.swept;
     5.. => state.gateways.drills.records, state.gateways.drills.trials, state.gateways.drills.ignored;
-    5.. => state.gateways.sessions, state.gateways.sessions.opened, state.gateways.sessions.holds;
+    5.. => state.gateways.sessions.table, state.gateways.sessions.opened, state.gateways.sessions.holds;
     5.. => state.gateways.sessions.recent;
     5.. => state.history.audit_digest, state.history.sign_ins_from, state.history.measured;
     5.. => state.history.hold, state.audit_notices;
@@ -340,9 +330,25 @@ macro_rules! sequences {
     };
 }
 
-sequences!(AnsweredChallenges, OpenChallenges, Activations, HeldReplies, RecentLogins, Events);
-sequences!(UnfinishedLogins, SmsDedup, AcceptedLogins, CapabilityTable, BurstAnswers, Redemptions);
-sequences!(RememberedBrowsers, ClientSessions, EntraLinks, StoredPasscodeTable, GatewaySessions);
+sequences!(AnsweredChallenges, OpenChallenges, Activations, Events, Redemptions, EntraLinks);
+
+impl<R: Expiring + Stored, I: Index<R>> Stored for ExpiringTable<R, I> {
+    fn write(&self, out: &mut Writer) {
+        out.length(self.count());
+        for record in self.iter() {
+            record.write(out);
+            out.end_row();
+        }
+    }
+
+    fn read(input: &mut Reader<'_>) -> Result<Self, Malformed> {
+        (0..input.length()?).map(|_| input.read::<R>()).collect()
+    }
+
+    fn describe(&self, _: Format) -> Description {
+        Description::Nothing
+    }
+}
 
 tables! {
     <K: Ord, V: Sized> for OrdMap<K, V> {
@@ -383,16 +389,15 @@ tables! {
         write(requests, out) => requests.to_parts().write(out),
         read(input) => input.read().map(Self::from_parts),
     }
-    for Receipts {
-        write(receipts, out) => receipts.to_parts().write(out),
-        read(input) => input.read().map(Self::from_parts),
+    for SmsDedup {
+        write(Self(seen), out) => {
+            out.length(seen.count());
+            seen.by_time().for_each(|&(at, text)| SeenSms { text, at }.write(out))
+        },
+        read(input) => input.read().map(Self),
     }
     for Accesses {
         write(accesses, out) => accesses.records().write(out),
-        read(input) => input.read().map(Self::from_records),
-    }
-    for Enrolments {
-        write(enrolments, out) => enrolments.records().write(out),
         read(input) => input.read().map(Self::from_records),
     }
     for Notices {

@@ -242,7 +242,7 @@ impl State {
             .of(user)
             .filter(|it| !matches!(it.status, SessionStatus::Held(_) | SessionStatus::Pending));
         for key in over.map(|session| session.key).collect::<Vec<_>>() {
-            sessions.remove(key);
+            sessions.table.remove(&key);
         }
     }
 }

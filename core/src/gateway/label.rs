@@ -150,7 +150,7 @@ impl State {
         report: &'a SessionDescription,
     ) -> impl Iterator<Item = &'a GatewaySession> {
         let sessions = &self.gateways.sessions;
-        let keys = sessions.labels.find(Label::of_gateway(client, report.gateway));
+        let keys = sessions.table.index().labels.find(Label::of_gateway(client, report.gateway));
         let found = keys.filter_map(move |key| sessions.get(key));
         found.filter(move |it| it.client() == client && it.description.is_at_same_gateway(report))
     }
@@ -161,7 +161,8 @@ impl State {
         label: Option<Label>,
     ) -> impl Iterator<Item = &GatewaySession> {
         let sessions = &self.gateways.sessions;
-        let keys = label.into_iter().flat_map(move |label| sessions.labels.find(label));
+        let keys =
+            label.into_iter().flat_map(move |label| sessions.table.index().labels.find(label));
         let found = keys.take(CANDIDATES_MAX).filter_map(move |key| sessions.get(key));
         found.filter(move |it| it.client() == client)
     }

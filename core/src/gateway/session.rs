@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use super::label::Labels;
 use super::{DisconnectOutcome, RecentDisconnect, SessionAttribute, SessionDescription};
+use crate::expiring::{Expiring, ExpiringTable, Index};
 use crate::format::Rules;
 use crate::id::{ClientId, UserId};
 use crate::limits::{GATEWAY_SESSION_MS, GATEWAY_SESSIONS_MAX, USER_GATEWAY_SESSIONS_MAX};
@@ -69,20 +70,53 @@ pub enum SessionStatus {
 /// The sessions of all users.
 #[derive(Clone, Default)]
 pub struct GatewaySessions {
-    records: OrdMap<SessionKey, Arc<GatewaySession>>,
-    by_age: OrdMap<(Timestamp, SessionKey), ()>,
-    /// Those that are known to be over, by age.
-    ended: OrdMap<(Timestamp, SessionKey), ()>,
-    pub(super) labels: Labels,
-    pending: OrdMap<SessionKey, ()>,
-    /// Those that are held, or whose disconnect has failed.
-    unresolved: OrdMap<SessionKey, ()>,
+    pub(crate) table: ExpiringTable<Arc<GatewaySession>, SessionIndex>,
     /// The number of the latest session.
     pub(crate) opened: u64,
     /// The number of the latest hold.
     pub(crate) holds: u64,
     /// For each application, the users who count against its approval threshold.
     pub(crate) recent: OrdMap<ClientId, Arc<[RecentDisconnect]>>,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct SessionIndex {
+    /// The sessions that are known to be over, by age.
+    ended: OrdMap<(Timestamp, SessionKey), ()>,
+    pub(super) labels: Labels,
+    pending: OrdMap<SessionKey, ()>,
+    /// Those that are held, or whose disconnect has failed.
+    unresolved: OrdMap<SessionKey, ()>,
+}
+
+impl Expiring for Arc<GatewaySession> {
+    type Key = SessionKey;
+    type Time = Timestamp;
+
+    fn time_and_key(&self) -> (Timestamp, Self::Key) {
+        (self.updated, self.key)
+    }
+}
+
+impl Index<Arc<GatewaySession>> for SessionIndex {
+    fn insert(&mut self, session: &Arc<GatewaySession>) {
+        self.labels.insert(session);
+        if session.status.has_ended() {
+            self.ended.insert((session.updated, session.key), ());
+        }
+        if session.status == SessionStatus::Pending {
+            self.pending.insert(session.key, ());
+        } else if session.status.is_unresolved() {
+            self.unresolved.insert(session.key, ());
+        }
+    }
+
+    fn remove(&mut self, session: &Arc<GatewaySession>) {
+        self.labels.remove(session);
+        self.ended.remove(&(session.updated, session.key));
+        self.pending.remove(&session.key);
+        self.unresolved.remove(&session.key);
+    }
 }
 
 impl GatewaySession {
@@ -146,18 +180,18 @@ impl GatewaySession {
 impl GatewaySessions {
     /// The sessions of `user`, the oldest first.
     pub fn of(&self, user: UserId) -> impl Iterator<Item = &GatewaySession> {
-        let all = self.records.range(SessionKey { user, number: 0 }..);
-        all.map(|(_, session)| &**session).take_while(move |session| session.key.user == user)
+        let all = self.table.iter_from(SessionKey { user, number: 0 });
+        all.map(Arc::as_ref).take_while(move |session| session.key.user == user)
     }
 
     /// The sessions for which the nodes send Disconnect-Requests.
     pub fn pending(&self) -> impl Iterator<Item = &GatewaySession> {
-        self.pending.iter().filter_map(|(&key, ())| self.get(key))
+        self.table.index().pending.iter().filter_map(|(&key, ())| self.get(key))
     }
 
     /// The sessions that are held, or whose disconnect has failed.
     pub fn unresolved(&self) -> impl Iterator<Item = &GatewaySession> {
-        self.unresolved.iter().filter_map(|(&key, ())| self.get(key))
+        self.table.index().unresolved.iter().filter_map(|(&key, ())| self.get(key))
     }
 
     /// The number of the latest hold. An approval names it, so that it covers no later one.
@@ -167,7 +201,7 @@ impl GatewaySessions {
 
     /// The session with this key.
     pub fn get(&self, key: SessionKey) -> Option<&GatewaySession> {
-        self.records.get(&key).map(Arc::as_ref)
+        self.table.record(&key).map(Arc::as_ref)
     }
 
     /// Opens a session under the next number, in place of one that it continues.
@@ -182,7 +216,8 @@ impl GatewaySessions {
                 session.is_confirmed = true;
                 session.predates_restart = old.predates_restart;
             }
-            self.remove(old.key);
+            let key = old.key;
+            self.table.remove(&key);
         }
         self.add(session, now, rules);
     }
@@ -192,7 +227,7 @@ impl GatewaySessions {
         if self.of(user).count() >= USER_GATEWAY_SESSIONS_MAX
             && let Some(key) = self.least_needed(user)
         {
-            self.remove(key);
+            self.table.remove(&key);
         }
         self.make_room(GATEWAY_SESSIONS_MAX, now, rules);
         self.opened += 1;
@@ -203,16 +238,16 @@ impl GatewaySessions {
     /// Removes some expired sessions, and more if the table has reached `capacity`.
     fn make_room(&mut self, capacity: usize, now: Timestamp, rules: Rules) {
         for _ in 0..EXPIRED_PER_SESSION {
-            let Some(&((updated, oldest), ())) = self.by_age.get_min() else { break };
+            let Some(&(updated, oldest)) = self.table.earliest() else { break };
             let has_expired = now.ms_since(updated) >= GATEWAY_SESSION_MS;
-            if !has_expired && self.records.len() < capacity {
+            if !has_expired && self.table.count() < capacity {
                 break;
             }
-            let key = match self.ended.get_min() {
+            let key = match self.table.index().ended.get_min() {
                 Some(&((_, ended), ())) if !has_expired && rules.keeps_live_sessions => ended,
                 _ => oldest,
             };
-            self.remove(key);
+            self.table.remove(&key);
         }
     }
 
@@ -244,47 +279,16 @@ impl GatewaySessions {
     }
 
     pub(super) fn put(&mut self, session: GatewaySession) {
-        let key = session.key;
-        self.remove(key);
-        self.by_age.insert((session.updated, key), ());
-        self.labels.insert(&session);
-        if session.status.has_ended() {
-            self.ended.insert((session.updated, key), ());
-        }
-        if session.status == SessionStatus::Pending {
-            self.pending.insert(key, ());
-        } else if session.status.is_unresolved() {
-            self.unresolved.insert(key, ());
-        }
-        self.records.insert(key, Arc::new(session));
-    }
-
-    pub(super) fn remove(&mut self, key: SessionKey) {
-        if let Some(old) = self.records.remove(&key) {
-            self.by_age.remove(&(old.updated, key));
-            self.ended.remove(&(old.updated, key));
-            self.labels.remove(&old);
-            self.pending.remove(&key);
-            self.unresolved.remove(&key);
-        }
+        self.table.insert(Arc::new(session));
     }
 
     pub(super) fn forget_client(&mut self, client: ClientId) {
-        let there = self.iter().filter(|session| session.client() == client);
-        for key in there.map(|session| session.key).collect::<Vec<_>>() {
-            self.remove(key);
-        }
+        self.table.retain(|session| session.client() != client);
         self.recent.remove(&client);
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &GatewaySession> {
-        self.records.iter().map(|(_, session)| &**session)
-    }
-
-    pub(crate) fn from_records(records: Vec<GatewaySession>) -> Self {
-        let mut sessions = Self::default();
-        records.into_iter().for_each(|session| sessions.put(session));
-        sessions
+        self.table.iter().map(Arc::as_ref)
     }
 
     pub(super) fn correct_time(&mut self, shift: Shift) {

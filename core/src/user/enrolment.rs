@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use crate::expiring::{Expiring, ExpiringTable, Index};
 use crate::id::{AccessId, DeviceId, EnrolmentId, UserId};
 use crate::limits::{ENROLMENTS_MAX, USER_ENROLMENTS_MAX};
 use crate::login::attempt::Asker;
@@ -36,12 +37,38 @@ pub struct Enrolment {
 }
 
 /// All methods that are being tried.
+pub type Enrolments = ExpiringTable<(EnrolmentId, Arc<Enrolment>), EnrolmentIndex>;
+
+/// The enrolments of each user and device.
 #[derive(Clone, Default)]
-pub struct Enrolments {
-    by_id: OrdMap<EnrolmentId, Arc<Enrolment>>,
+pub struct EnrolmentIndex {
     by_user: OrdMap<(UserId, EnrolmentId), ()>,
     by_device: OrdMap<DeviceId, EnrolmentId>,
-    by_end: OrdMap<(Timestamp, EnrolmentId), ()>,
+}
+
+impl Expiring for (EnrolmentId, Arc<Enrolment>) {
+    type Key = EnrolmentId;
+    type Time = Timestamp;
+
+    fn time_and_key(&self) -> (Timestamp, Self::Key) {
+        (self.1.until, self.0)
+    }
+}
+
+impl Index<(EnrolmentId, Arc<Enrolment>)> for EnrolmentIndex {
+    fn insert(&mut self, (id, enrolment): &(EnrolmentId, Arc<Enrolment>)) {
+        self.by_user.insert((enrolment.user, *id), ());
+        if let Some((device, _)) = &enrolment.method {
+            self.by_device.insert(*device, *id);
+        }
+    }
+
+    fn remove(&mut self, (id, enrolment): &(EnrolmentId, Arc<Enrolment>)) {
+        self.by_user.remove(&(enrolment.user, *id));
+        if let Some((device, _)) = &enrolment.method {
+            self.by_device.remove(device);
+        }
+    }
 }
 
 impl EnrolmentId {
@@ -54,19 +81,19 @@ impl EnrolmentId {
 impl Enrolments {
     /// The enrolment with this id, which may have ended.
     pub fn get(&self, id: EnrolmentId) -> Option<&Arc<Enrolment>> {
-        self.by_id.get(&id)
+        self.record(&id).map(|(_, enrolment)| enrolment)
     }
 
     /// The enrolments of `user`.
     pub fn of_user(&self, user: UserId) -> impl Iterator<Item = (EnrolmentId, &Arc<Enrolment>)> {
-        let all = self.by_user.range((user, EnrolmentId([0; 16]))..);
+        let all = self.index().by_user.range((user, EnrolmentId([0; 16]))..);
         let all = all.take_while(move |((whose, _), ())| *whose == user);
         all.filter_map(|(&(_, id), ())| Some((id, self.get(id)?)))
     }
 
     /// The enrolment of this device.
     pub fn of_device(&self, device: DeviceId) -> Option<(EnrolmentId, &Arc<Enrolment>)> {
-        let id = *self.by_device.get(&device)?;
+        let id = *self.index().by_device.get(&device)?;
         Some((id, self.get(id)?))
     }
 
@@ -81,34 +108,17 @@ impl Enrolments {
         {
             self.take(first);
         }
-        while let Some(&(until, first)) = self.by_end.get_min().map(|(key, ())| key) {
-            if until > now && self.by_id.len() <= ENROLMENTS_MAX {
-                break;
-            }
-            self.take(first);
-        }
+        self.expire(now, ENROLMENTS_MAX);
     }
 
     /// Adds an enrolment, or changes it.
     pub(crate) fn put(&mut self, id: EnrolmentId, enrolment: Enrolment) {
-        self.take(id);
-        self.by_user.insert((enrolment.user, id), ());
-        self.by_end.insert((enrolment.until, id), ());
-        if let Some((device, _)) = &enrolment.method {
-            self.by_device.insert(*device, id);
-        }
-        self.by_id.insert(id, Arc::new(enrolment));
+        self.insert((id, Arc::new(enrolment)));
     }
 
     /// Ends an enrolment.
     pub(crate) fn take(&mut self, id: EnrolmentId) -> Option<Arc<Enrolment>> {
-        let enrolment = self.by_id.remove(&id)?;
-        self.by_user.remove(&(enrolment.user, id));
-        self.by_end.remove(&(enrolment.until, id));
-        if let Some((device, _)) = &enrolment.method {
-            self.by_device.remove(device);
-        }
-        Some(enrolment)
+        self.remove(&id).map(|(_, enrolment)| enrolment)
     }
 
     /// Ends the enrolment of a token that was changed. Its copy would bring used passcodes back.
@@ -120,24 +130,14 @@ impl Enrolments {
 
     /// Ends all enrolments of `user`.
     pub(crate) fn end_all_of(&mut self, user: UserId) {
-        let all: Vec<_> = self.of_user(user).map(|(id, _)| id).collect();
-        all.into_iter().for_each(|id| drop(self.take(id)));
+        self.remove_all(self.of_user(user).map(|(id, _)| id).collect());
     }
 
     /// The device that is being tried, to change how its app is woken.
     pub(crate) fn device_mut(&mut self, device: DeviceId) -> Option<&mut Device> {
-        let enrolment = self.by_id.get_mut(self.by_device.get(&device)?)?;
+        let (id, _) = self.of_device(device)?;
+        let (_, enrolment) = self.record_mut(&id)?;
         Arc::make_mut(enrolment).method.as_mut().map(|(_, device)| Arc::make_mut(device))
-    }
-
-    pub(crate) fn records(&self) -> &OrdMap<EnrolmentId, Arc<Enrolment>> {
-        &self.by_id
-    }
-
-    pub(crate) fn from_records(records: Vec<(EnrolmentId, Enrolment)>) -> Self {
-        let mut enrolments = Self::default();
-        records.into_iter().for_each(|(id, enrolment)| enrolments.put(id, enrolment));
-        enrolments
     }
 }
 

@@ -4,7 +4,7 @@
 //! by [tombstones](crate::history::tombstone). What the person has changed as an administrator
 //! stays in the record.
 
-use crate::id::{RequestId, UserId};
+use crate::id::UserId;
 use crate::state::State;
 
 impl State {
@@ -26,12 +26,10 @@ impl State {
         self.attempts.forget_stray_explanations();
         self.forget_addresses_of(id);
         // A directory's reply may say anything about the person.
-        let is_theirs = |request: &RequestId| {
-            self.attempts.of_request(*request).is_some_and(|(_, one)| one.user == Some(id))
-        };
-        let replies = self.held_replies.iter().map(|reply| reply.request);
-        let replies: Vec<_> = replies.filter(is_theirs).collect();
-        replies.into_iter().for_each(|request| self.held_replies.forget(request));
+        self.held_replies.retain(|reply| {
+            let attempt = self.attempts.of_request(reply.request);
+            attempt.is_none_or(|(_, attempt)| attempt.user != Some(id))
+        });
     }
 
     /// Drops the sessions and remembered logins of a person, which say where the person was.

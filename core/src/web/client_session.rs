@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use crate::client::SecondFactor;
+use crate::expiring::{Expiring, ExpiringTable, Index};
 use crate::id::{AccessId, ClientId, UserId};
 use crate::limits::{CLIENT_SESSIONS_MAX, USER_CLIENT_SESSIONS_MAX};
 use crate::login::access::evidence::Evidence;
@@ -61,11 +62,29 @@ pub struct Tokens {
 type UserKey = (UserId, ClientId, (Timestamp, AccessId));
 
 /// All client sessions.
+pub type ClientSessions = ExpiringTable<Arc<ClientSession>, SessionsByUser>;
+
+/// The client sessions by user, client and age.
 #[derive(Clone, Default)]
-pub struct ClientSessions {
-    by_id: OrdMap<AccessId, Arc<ClientSession>>,
-    by_user: OrdMap<UserKey, ()>,
-    by_end: OrdMap<(Timestamp, AccessId), ()>,
+pub struct SessionsByUser(OrdMap<UserKey, ()>);
+
+impl Expiring for Arc<ClientSession> {
+    type Key = AccessId;
+    type Time = Timestamp;
+
+    fn time_and_key(&self) -> (Timestamp, Self::Key) {
+        (self.until, self.id)
+    }
+}
+
+impl Index<Arc<ClientSession>> for SessionsByUser {
+    fn insert(&mut self, session: &Arc<ClientSession>) {
+        self.0.insert(session.user_key(), ());
+    }
+
+    fn remove(&mut self, session: &Arc<ClientSession>) {
+        self.0.remove(&session.user_key());
+    }
 }
 
 impl ClientSession {
@@ -75,11 +94,6 @@ impl ClientSession {
 }
 
 impl ClientSessions {
-    /// All of them, by id. Some may have expired.
-    pub fn iter(&self) -> impl Iterator<Item = &ClientSession> {
-        self.by_id.iter().map(|(_, one)| one.as_ref())
-    }
-
     /// Those of `user`, by client and age. Some may have expired.
     pub fn of(&self, user: UserId) -> impl Iterator<Item = &ClientSession> {
         self.from(user, ClientId([0; 16])).take_while(move |one| one.user == user)
@@ -87,13 +101,13 @@ impl ClientSessions {
 
     /// The one with this id. It may have expired or lapsed.
     pub fn get(&self, id: AccessId) -> Option<&Arc<ClientSession>> {
-        self.by_id.get(&id)
+        self.record(&id)
     }
 
     fn from(&self, user: UserId, client: ClientId) -> impl Iterator<Item = &ClientSession> {
         let first = (user, client, (Timestamp(0), AccessId([0; 16])));
-        let keys = self.by_user.range(first..);
-        keys.filter_map(|((_, _, (_, id)), ())| self.by_id.get(id).map(Arc::as_ref))
+        let keys = self.index().0.range(first..);
+        keys.filter_map(|((_, _, (_, id)), ())| self.record(id).map(Arc::as_ref))
     }
 
     /// Adds `new`. If its user has too many at its client then, the oldest goes. So an application that
@@ -104,10 +118,10 @@ impl ClientSessions {
             || self.from(user, client).take_while(|it| (it.user, it.client) == (user, client));
         let oldest = alike().next().filter(|_| alike().count() >= USER_CLIENT_SESSIONS_MAX);
         if let Some(oldest) = oldest.map(|one| one.id) {
-            self.remove(oldest);
+            self.remove(&oldest);
         }
         self.forget_expired(new.since);
-        self.insert(new);
+        self.insert(Arc::new(new));
     }
 
     pub(crate) fn replace_tokens(
@@ -116,65 +130,42 @@ impl ClientSessions {
         tokens: Tokens,
         repeatable_until: Option<Timestamp>,
     ) {
-        if let Some(held) = self.by_id.get_mut(&id).map(Arc::make_mut) {
+        if let Some(held) = self.record_mut(&id).map(Arc::make_mut) {
             (held.tokens, held.repeatable_until) = (tokens, repeatable_until);
         }
     }
 
     /// Ends those of `user` that `is_meant` picks.
     pub(crate) fn end_of(&mut self, user: UserId, is_meant: impl Fn(&ClientSession) -> bool) {
-        let meant: Vec<_> = self.of(user).filter(|one| is_meant(one)).map(|one| one.id).collect();
-        meant.into_iter().for_each(|id| self.remove(id));
+        self.remove_all(self.of(user).filter(|one| is_meant(one)).map(|one| one.id).collect());
     }
 
     /// Ends those at `client` that `is_meant` picks.
     pub(crate) fn end_at(&mut self, client: ClientId, is_meant: impl Fn(&ClientSession) -> bool) {
-        let its = self.iter().filter(|one| one.client == client && is_meant(one));
-        let its: Vec<_> = its.map(|it| it.id).collect();
-        its.into_iter().for_each(|id| self.remove(id));
+        self.retain(|one| one.client != client || !is_meant(one));
     }
 
     /// Removes those that have expired at `now`; if there is still no room, also the one that ends first.
     pub(crate) fn forget_expired(&mut self, now: Timestamp) {
-        while let Some(&(until, id)) = self.by_end.get_min().map(|(key, ())| key)
-            && (until <= now || self.by_id.len() >= CLIENT_SESSIONS_MAX)
-        {
-            self.remove(id);
-        }
+        self.expire(now, CLIENT_SESSIONS_MAX - 1);
     }
 
     /// Ends those that a clock has dated while it ran ahead: they would last too long.
     pub(crate) fn correct_time(&mut self, shift: Shift) {
-        let kept = self.iter().filter(|one| shift.moment(one.since) == one.since).map(|one| {
+        self.retain(|one| !shift.is_ahead(one.since));
+        self.rewrite(|one| {
             // Nobody knows when the access token was issued. The application can get a new one.
             let access_until = match one.tokens.refresh {
                 Some(_) => one.since,
                 None => one.tokens.access_until,
             };
             let tokens = Tokens { access_until, ..one.tokens };
-            ClientSession { tokens, repeatable_until: None, ..one.clone() }
+            Some(Arc::new(ClientSession {
+                tokens,
+                repeatable_until: None,
+                ..ClientSession::clone(one)
+            }))
         });
-        *self = Self::from_records(kept.collect());
-    }
-
-    fn insert(&mut self, one: ClientSession) {
-        self.remove(one.id);
-        self.by_user.insert(one.user_key(), ());
-        self.by_end.insert((one.until, one.id), ());
-        self.by_id.insert(one.id, Arc::new(one));
-    }
-
-    pub(crate) fn remove(&mut self, id: AccessId) {
-        if let Some(one) = self.by_id.remove(&id) {
-            self.by_user.remove(&one.user_key());
-            self.by_end.remove(&(one.until, id));
-        }
-    }
-
-    pub(crate) fn from_records(records: Vec<ClientSession>) -> Self {
-        let mut all = Self::default();
-        records.into_iter().for_each(|one| all.insert(one));
-        all
     }
 }
 

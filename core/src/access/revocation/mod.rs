@@ -156,7 +156,7 @@ impl State {
         users.extend(self.access_passes.iter().map(|(&user, _)| user));
         users.extend(self.activations.iter().map(|invitation| invitation.user));
         users.extend(self.activations.reminders.iter().map(|(&user, _)| user));
-        users.extend(self.enrolments.records().iter().map(|(_, enrolment)| enrolment.user));
+        users.extend(self.enrolments.iter().map(|(_, enrolment)| enrolment.user));
         let revoked = users.into_iter().map(|id| self.revoke_unauthorised_of(id, false));
         tokens.len() + revoked.sum::<usize>()
     }

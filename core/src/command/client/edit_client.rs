@@ -41,9 +41,9 @@ impl Apply for EditClient {
         store_client(state, at, put, capabilities)?;
         end_what_rests_on(state, put.id, &old);
         state.follow_gateway_client(put.id, &old);
-        state
-            .capabilities
-            .retain(put.id, |address| ranges.iter().any(|range| range.contains(&address)));
+        state.capabilities.retain_addresses(put.id, |address| {
+            ranges.iter().any(|range| range.contains(&address))
+        });
         if state.rules().survives_client_edits
             && let Some(client) = state.client_mut(put.id)
         {

@@ -35,7 +35,7 @@ impl Apply for RemoveClient {
         state.browsers.end_all_at(id);
         state.campaigns.forget_client(id);
         state.end_exemptions(|_, scope| scope == ExemptionScope::Client(id));
-        state.capabilities.retain(id, |_| false);
+        state.capabilities.retain_addresses(id, |_| false);
         state.clients_revision = at.index;
         Ok(())
     }

@@ -178,7 +178,7 @@ pub(in crate::command) fn answer(
                 ..open.as_ref().clone()
             };
             let opened = OpenedChallenge::of(&turned);
-            state.open_challenges.replace(turned);
+            state.open_challenges.insert(turned);
             Applied::Opened(opened)
         }
         ChallengeReport::RangInVain { phone, by } if !is_late => {
@@ -218,7 +218,7 @@ fn keep_approval(state: &mut State, at: Moment, open: &OpenChallenge, approval: 
     if is_late && !open.asked.tells() {
         approved.expires = open.expires.max(at.now.plus_ms(DECISION_MS));
     }
-    state.open_challenges.replace(approved);
+    state.open_challenges.insert(approved);
     if is_late {
         state.open_challenges.wake(open.unanswered.request, at.now);
     }

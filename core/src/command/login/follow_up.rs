@@ -64,7 +64,7 @@ pub(super) fn await_follow_up(
 /// Notes that the user has answered `challenge` by choosing another way to be asked.
 pub(super) fn go_on_another_way(state: &mut State, challenge: ChallengeRef) {
     if state.rules().awaits_follow_ups
-        && let Some(login) = state.unfinished.take(challenge.id)
+        && let Some(login) = state.unfinished.remove(&challenge.id)
     {
         state.note_step(login.attempt);
     }

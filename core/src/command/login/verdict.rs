@@ -184,7 +184,7 @@ fn link(state: &mut State, at: Moment, command: &LoginClaim, ruling: Ruling, att
     if !state.rules().links_attempts {
         return;
     }
-    let before = command.challenge.and_then(|challenge| state.unfinished.take(challenge.id));
+    let before = command.challenge.and_then(|challenge| state.unfinished.remove(&challenge.id));
     if let Some(before) = before {
         state.note_step(before.attempt);
         if let LoginProgress::Over(_) = before.progress {

@@ -14,7 +14,7 @@ pub struct EndClientSession {
 
 impl Apply for EndClientSession {
     fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
-        state.accesses.at_clients.remove(self.session);
+        state.accesses.at_clients.remove(&self.session);
         Ok(())
     }
 }

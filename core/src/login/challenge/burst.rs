@@ -8,9 +8,9 @@
 use smol_str::SmolStr;
 
 use crate::command::{Finding, FirstProof, LoginClaim};
+use crate::expiring::{Expiring, ExpiringTable};
 use crate::id::{ClientId, UserId};
 use crate::limits::BURST_MS_MAX;
-use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 
 /// A bind that waits for the answer to another bind's challenge.
@@ -38,15 +38,20 @@ pub(crate) struct BurstAnswer {
 }
 
 /// The answers of the last [`BURST_MS_MAX`].
-#[derive(Clone, Default)]
-pub(crate) struct BurstAnswers {
-    by_user: OrdMap<(UserId, ClientId), BurstAnswer>,
-    by_time: OrdMap<(Timestamp, UserId, ClientId), ()>,
+pub(crate) type BurstAnswers = ExpiringTable<BurstAnswer>;
+
+impl Expiring for BurstAnswer {
+    type Key = (UserId, ClientId);
+    type Time = Timestamp;
+
+    fn time_and_key(&self) -> (Timestamp, Self::Key) {
+        (self.since, (self.user, self.client))
+    }
 }
 
 impl BurstAnswers {
     pub(crate) fn get(&self, user: UserId, client: ClientId) -> Option<&BurstAnswer> {
-        self.by_user.get(&(user, client))
+        self.record(&(user, client))
     }
 
     /// Notes `answer` in place of an earlier one of the same user at the same client.
@@ -58,41 +63,13 @@ impl BurstAnswers {
 
     /// Drops the answers that no client's window reaches at `now`.
     pub(crate) fn forget_old(&mut self, now: Timestamp) {
-        while let Some(&(since, user, client)) = self.by_time.get_min().map(|(key, ())| key)
-            && now.ms_since(since) >= BURST_MS_MAX
-        {
-            self.forget(user, client);
-        }
+        self.evict_while(|_, since| now.ms_since(since) >= BURST_MS_MAX);
     }
 
     /// Forgets all answers of `user`.
     pub(crate) fn forget_user(&mut self, user: UserId) {
-        let first = (user, ClientId([0; 16]));
-        let keys = self.by_user.range(first..).map(|(key, _)| *key);
-        let theirs: Vec<_> = keys.take_while(|(whose, _)| *whose == user).collect();
-        theirs.into_iter().for_each(|(user, client)| self.forget(user, client));
-    }
-
-    fn insert(&mut self, answer: BurstAnswer) {
-        let BurstAnswer { user, client, since, .. } = answer;
-        self.forget(user, client);
-        self.by_time.insert((since, user, client), ());
-        self.by_user.insert((user, client), answer);
-    }
-
-    fn forget(&mut self, user: UserId, client: ClientId) {
-        if let Some(answer) = self.by_user.remove(&(user, client)) {
-            self.by_time.remove(&(answer.since, user, client));
-        }
-    }
-
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &BurstAnswer> {
-        self.by_user.iter().map(|(_, answer)| answer)
-    }
-
-    pub(crate) fn from_records(records: Vec<BurstAnswer>) -> Self {
-        let mut answers = Self::default();
-        records.into_iter().for_each(|answer| answers.insert(answer));
-        answers
+        let answers = self.iter_from((user, ClientId([0; 16])));
+        let theirs = answers.take_while(|answer| answer.user == user);
+        self.remove_all(theirs.map(Expiring::key).collect());
     }
 }

@@ -7,9 +7,9 @@
 
 use std::sync::Arc;
 
+use crate::expiring::{Expiring, ExpiringTable, Index};
 use crate::id::RequestId;
 use crate::limits::HELD_BYTES_MAX;
-use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 
 /// One reply that is held.
@@ -24,23 +24,39 @@ pub struct HeldReply {
 }
 
 /// All replies that are held.
+pub type HeldReplies = ExpiringTable<HeldReply, HeldBytes>;
+
+/// The size of all replies.
 #[derive(Clone, Default)]
-pub struct HeldReplies {
-    by_request: OrdMap<RequestId, HeldReply>,
-    by_expiry: OrdMap<(Timestamp, RequestId), ()>,
-    /// Octets of all.
-    bytes: usize,
+pub struct HeldBytes(usize);
+
+impl Expiring for HeldReply {
+    type Key = RequestId;
+    type Time = Timestamp;
+
+    fn time_and_key(&self) -> (Timestamp, Self::Key) {
+        (self.expires, self.request)
+    }
+}
+
+impl Index<HeldReply> for HeldBytes {
+    fn insert(&mut self, reply: &HeldReply) {
+        self.0 += reply.sealed.len();
+    }
+
+    fn remove(&mut self, reply: &HeldReply) {
+        self.0 -= reply.sealed.len();
+    }
 }
 
 impl HeldReplies {
     /// The reply that belongs to `request`.
     pub fn get(&self, request: RequestId) -> Option<&HeldReply> {
-        self.by_request.get(&request)
+        self.record(&request)
     }
 
     /// Holds `reply`, and drops old ones.
     pub(crate) fn hold(&mut self, reply: HeldReply, now: Timestamp) {
-        self.forget(reply.request);
         self.insert(reply);
         self.forget_old(now);
     }
@@ -48,38 +64,7 @@ impl HeldReplies {
     /// Drops replies that have expired at `now`; if there are still too many bytes, also those that
     /// expire first.
     pub(crate) fn forget_old(&mut self, now: Timestamp) {
-        while let Some(&(expires, request)) = self.by_expiry.get_min().map(|(key, ())| key) {
-            if expires > now && self.bytes <= HELD_BYTES_MAX {
-                break;
-            }
-            self.forget(request);
-        }
-    }
-
-    fn insert(&mut self, reply: HeldReply) {
-        self.bytes += reply.sealed.len();
-        self.by_expiry.insert((reply.expires, reply.request), ());
-        self.by_request.insert(reply.request, reply);
-    }
-
-    pub(crate) fn forget(&mut self, request: RequestId) {
-        let Some(held) = self.by_request.remove(&request) else { return };
-        self.bytes = self.bytes.saturating_sub(held.sealed.len());
-        self.by_expiry.remove(&(held.expires, request));
-    }
-
-    /// Returns all replies, by request.
-    pub fn iter(&self) -> impl Iterator<Item = &HeldReply> {
-        self.by_request.iter().map(|(_, reply)| reply)
-    }
-
-    pub(crate) fn from_records(records: Vec<HeldReply>) -> Self {
-        let mut held = Self::default();
-        for reply in records {
-            held.forget(reply.request);
-            held.insert(reply);
-        }
-        held
+        self.evict_while(|held, expires| expires <= now || held.index().0 > HELD_BYTES_MAX);
     }
 }
 
@@ -102,12 +87,12 @@ mod tests {
         replies.hold(reply(1, 10, 5), Timestamp(0));
         replies.hold(reply(2, 20, 5), Timestamp(9));
         replies.hold(reply(2, 30, 7), Timestamp(9));
-        assert_eq!((held(&replies), replies.bytes), (vec![1, 2], 12));
+        assert_eq!((held(&replies), replies.index().0), (vec![1, 2], 12));
         replies.hold(reply(3, 40, 1), Timestamp(10));
-        assert_eq!((held(&replies), replies.bytes), (vec![2, 3], 8));
+        assert_eq!((held(&replies), replies.index().0), (vec![2, 3], 8));
         assert_eq!(replies.get(RequestId([2; 16])), Some(&reply(2, 30, 7)));
-        let same = HeldReplies::from_records(replies.iter().cloned().collect());
-        assert_eq!((held(&same), same.bytes, same.by_expiry.len()), (vec![2, 3], 8, 2));
+        let same = HeldReplies::from_iter(replies.iter().cloned());
+        assert_eq!((held(&same), same.index().0, same.by_time().count()), (vec![2, 3], 8, 2));
     }
 
     #[test]

@@ -17,6 +17,7 @@
 use std::sync::Arc;
 
 use crate::command::{FirstProof, LoginClaim};
+use crate::expiring::{Expiring, ExpiringTable, Index};
 use crate::id::{ChallengeId, DeviceId, RequestId, UserId};
 use crate::login::challenge::burst::Follower;
 use crate::persistent_map::{OrdMap, changes};
@@ -152,29 +153,59 @@ impl OpenChallenge {
 /// All logins that wait.
 #[derive(Clone, Default)]
 pub struct OpenChallenges {
-    by_id: OrdMap<ChallengeId, Arc<OpenChallenge>>,
+    table: ExpiringTable<Arc<OpenChallenge>, ChallengeIndex>,
+    /// The latest requests that have turned, by the time at which they did.
+    turned: OrdMap<(Timestamp, RequestId), ()>,
+}
+
+#[derive(Clone, Default)]
+struct ChallengeIndex {
     by_request: OrdMap<RequestId, ChallengeId>,
     by_mark: OrdMap<LoginMark, ChallengeId>,
     by_user: OrdMap<(UserId, ChallengeId), ()>,
-    by_expiry: OrdMap<(Timestamp, ChallengeId), ()>,
-    /// The latest requests that have turned, by the time at which they did.
-    turned: OrdMap<(Timestamp, RequestId), ()>,
+}
+
+impl Expiring for Arc<OpenChallenge> {
+    type Key = ChallengeId;
+    type Time = Timestamp;
+
+    fn time_and_key(&self) -> (Timestamp, Self::Key) {
+        (self.expires, self.id)
+    }
+}
+
+impl Index<Arc<OpenChallenge>> for ChallengeIndex {
+    fn insert(&mut self, open: &Arc<OpenChallenge>) {
+        self.by_request.insert(open.unanswered.request, open.id);
+        self.by_mark.insert(open.mark, open.id);
+        if let Some(user) = open.unanswered.user {
+            self.by_user.insert((user, open.id), ());
+        }
+    }
+
+    fn remove(&mut self, open: &Arc<OpenChallenge>) {
+        self.by_request.remove(&open.unanswered.request);
+        self.by_mark.remove(&open.mark);
+        if let Some(user) = open.unanswered.user {
+            self.by_user.remove(&(user, open.id));
+        }
+    }
 }
 
 impl OpenChallenges {
     /// The login with this id.
     pub fn get(&self, id: ChallengeId) -> Option<&Arc<OpenChallenge>> {
-        self.by_id.get(&id)
+        self.table.record(&id)
     }
 
     /// The login that `request` waits for.
     pub fn of_request(&self, request: RequestId) -> Option<&Arc<OpenChallenge>> {
-        self.get(*self.by_request.get(&request)?)
+        self.get(*self.table.index().by_request.get(&request)?)
     }
 
     /// The login with this mark.
     pub fn of_login(&self, mark: &LoginMark) -> Option<&Arc<OpenChallenge>> {
-        self.get(*self.by_mark.get(mark)?)
+        self.get(*self.table.index().by_mark.get(mark)?)
     }
 
     /// The login of `user` that the bind `request` follows.
@@ -191,7 +222,7 @@ impl OpenChallenges {
     /// All logins of `user` that wait.
     pub fn of_user(&self, user: UserId) -> impl Iterator<Item = &Arc<OpenChallenge>> {
         let from = (user, ChallengeId([0; 16]));
-        let all = self.by_user.range(from..);
+        let all = self.table.index().by_user.range(from..);
         all.take_while(move |((whose, _), ())| *whose == user)
             .filter_map(|(&(_, id), ())| self.get(id))
     }
@@ -207,19 +238,18 @@ impl OpenChallenges {
     /// Returns the users whose logins have opened or changed since `earlier`. It skips the
     /// parts that both copies share.
     pub fn users_asked_since(&self, earlier: &Self) -> Vec<UserId> {
-        let changed = changes(&earlier.by_id, &self.by_id);
+        let changed = changes(earlier.table.by_key(), self.table.by_key());
         changed.filter_map(|change| change.after?.unanswered.user).collect()
     }
 
     /// Returns the challenges that have expired at `now`, the oldest first.
     pub fn expired(&self, now: Timestamp) -> impl Iterator<Item = ChallengeId> {
-        let all = self.by_expiry.iter();
-        all.take_while(move |((expires, _), ())| *expires <= now).map(|(&(_, id), ())| id)
+        self.table.by_time().take_while(move |(expires, _)| *expires <= now).map(|&(_, id)| id)
     }
 
     /// How many logins wait.
     pub fn len(&self) -> usize {
-        self.by_id.len()
+        self.table.count()
     }
 
     /// Whether no login waits.
@@ -227,31 +257,19 @@ impl OpenChallenges {
         self.len() == 0
     }
 
+    /// Adds a login, or changes one that waits.
     pub(crate) fn insert(&mut self, open: OpenChallenge) {
-        let OpenChallenge { id, ref unanswered, mark, expires, .. } = open;
-        self.by_request.insert(unanswered.request, id);
-        self.by_mark.insert(mark, id);
-        if let Some(user) = unanswered.user {
-            self.by_user.insert((user, id), ());
-        }
-        self.by_expiry.insert((expires, id), ());
         if open.has_turned() {
             self.wake(open.unanswered.request, open.opened);
         }
-        self.by_id.insert(id, Arc::new(open));
-    }
-
-    /// Changes a login that waits.
-    pub(crate) fn replace(&mut self, open: OpenChallenge) {
-        self.take(open.id);
-        self.insert(open);
+        self.table.insert(Arc::new(open));
     }
 
     /// Forgets what `user` has approved. These logins wait for an answer again.
     pub(crate) fn forget_approvals(&mut self, user: UserId) {
         let ids: Vec<_> = self.of_user(user).map(|open| open.id).collect();
         for id in ids {
-            if let Some(open) = self.by_id.get_mut(&id) {
+            if let Some(open) = self.table.record_mut(&id) {
                 Arc::make_mut(open).approved = None;
             }
         }
@@ -259,7 +277,7 @@ impl OpenChallenges {
 
     /// Sets what the program of a login tells the user.
     pub(crate) fn explain(&mut self, id: ChallengeId, text: Arc<str>) {
-        if let Some(open) = self.by_id.get_mut(&id) {
+        if let Some(open) = self.table.record_mut(&id) {
             Arc::make_mut(open).explanation = Some(text);
         }
     }
@@ -276,25 +294,17 @@ impl OpenChallenges {
 
     /// Removes a login, so that nobody answers it again.
     pub(crate) fn take(&mut self, id: ChallengeId) -> Option<Arc<OpenChallenge>> {
-        let open = self.by_id.remove(&id)?;
-        self.by_request.remove(&open.unanswered.request);
-        self.by_mark.remove(&open.mark);
-        if let Some(user) = open.unanswered.user {
-            self.by_user.remove(&(user, id));
-        }
-        self.by_expiry.remove(&(open.expires, id));
-        Some(open)
+        self.table.remove(&id)
     }
 
     /// Returns all open challenges, by id.
     pub fn iter(&self) -> impl Iterator<Item = &OpenChallenge> {
-        self.by_id.iter().map(|(_, open)| open.as_ref())
+        self.table.iter().map(Arc::as_ref)
     }
 
     pub(crate) fn from_records(records: Vec<OpenChallenge>) -> Self {
         let mut challenges = Self::default();
         for open in records {
-            challenges.take(open.id);
             challenges.insert(open);
         }
         challenges

@@ -10,11 +10,11 @@
 //! The record then has one final attempt for the login; the earlier ones are steps to it.
 
 use crate::command::{FirstProof, Proof};
+use crate::expiring::{Expiring, ExpiringTable};
 use crate::id::{ChallengeId, DeviceId, UserId};
 use crate::limits::CHALLENGES_MAX;
 use crate::login::attempt::{Acceptance, Attempts, Reason};
 use crate::login::challenge::open_challenge::SmsDigest;
-use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 
 /// A login that may go on.
@@ -81,34 +81,28 @@ pub struct EarlierSms {
 }
 
 /// All logins that may go on.
-#[derive(Clone, Default)]
-pub struct UnfinishedLogins {
-    by_challenge: OrdMap<ChallengeId, UnfinishedLogin>,
-    by_expiry: OrdMap<(Timestamp, ChallengeId), ()>,
+pub type UnfinishedLogins = ExpiringTable<UnfinishedLogin>;
+
+impl Expiring for UnfinishedLogin {
+    type Key = ChallengeId;
+    type Time = Timestamp;
+
+    fn time_and_key(&self) -> (Timestamp, Self::Key) {
+        (self.expires, self.challenge)
+    }
 }
 
 impl UnfinishedLogins {
     /// The login that goes on with an answer to `challenge`.
     pub fn get(&self, challenge: ChallengeId) -> Option<&UnfinishedLogin> {
-        self.by_challenge.get(&challenge)
+        self.record(&challenge)
     }
 
     /// Keeps `login`. Drops logins that have expired at `now`; if there are still too many, also
     /// those that expire first.
     pub(crate) fn keep(&mut self, login: UnfinishedLogin, now: Timestamp) {
         self.insert(login);
-        while let Some(&oldest) = self.by_expiry.get_min().map(|(key, ())| key) {
-            if oldest.0 > now && self.by_expiry.len() <= CHALLENGES_MAX {
-                break;
-            }
-            self.take(oldest.1);
-        }
-    }
-
-    pub(crate) fn insert(&mut self, login: UnfinishedLogin) {
-        self.take(login.challenge);
-        self.by_expiry.insert((login.expires, login.challenge), ());
-        self.by_challenge.insert(login.challenge, login);
+        self.expire(now, CHALLENGES_MAX);
     }
 
     /// Ends the logins in which `user` has shown both factors, and must still choose a PIN or password.
@@ -122,23 +116,5 @@ impl UnfinishedLogins {
             let progress = LoginProgress::Over(Reason::ChallengeExpired);
             self.insert(UnfinishedLogin { progress, ..login });
         }
-    }
-
-    /// Removes a login.
-    pub(crate) fn take(&mut self, challenge: ChallengeId) -> Option<UnfinishedLogin> {
-        let login = self.by_challenge.remove(&challenge)?;
-        self.by_expiry.remove(&(login.expires, challenge));
-        Some(login)
-    }
-
-    /// Returns all logins, by challenge.
-    pub fn iter(&self) -> impl Iterator<Item = &UnfinishedLogin> {
-        self.by_challenge.iter().map(|(_, login)| login)
-    }
-
-    pub(crate) fn from_records(records: Vec<UnfinishedLogin>) -> Self {
-        let mut logins = Self::default();
-        records.into_iter().for_each(|login| logins.insert(login));
-        logins
     }
 }

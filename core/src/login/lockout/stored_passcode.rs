@@ -8,10 +8,10 @@
 use std::sync::Arc;
 
 use crate::client::ClientKind;
+use crate::expiring::{Expiring, ExpiringTable};
 use crate::id::{ClientId, DeviceId};
 use crate::limits::{STORED_PASSCODES_MAX, TOKEN_STORED_PASSCODES_MAX};
 use crate::login::attempt::Asker;
-use crate::persistent_map::OrdMap;
 use crate::state::State;
 
 /// The latest passcodes of one token that one client has accepted.
@@ -26,10 +26,15 @@ pub(crate) struct StoredPasscodes {
 }
 
 /// Those of all tokens and clients.
-#[derive(Clone, Default)]
-pub(crate) struct StoredPasscodeTable {
-    by_token: OrdMap<(DeviceId, ClientId), StoredPasscodes>,
-    by_age: OrdMap<(u64, DeviceId, ClientId), ()>,
+pub(crate) type StoredPasscodeTable = ExpiringTable<StoredPasscodes>;
+
+impl Expiring for StoredPasscodes {
+    type Key = (DeviceId, ClientId);
+    type Time = u64;
+
+    fn time_and_key(&self) -> (u64, Self::Key) {
+        (self.index, (self.token, self.client))
+    }
 }
 
 impl StoredPasscodeTable {
@@ -44,34 +49,11 @@ impl StoredPasscodeTable {
         let all = [moving_factor].into_iter().chain(self.of(token, client).iter().copied());
         let moving_factors = all.take(TOKEN_STORED_PASSCODES_MAX).collect();
         self.insert(StoredPasscodes { token, client, moving_factors, index });
-        while self.by_token.len() > STORED_PASSCODES_MAX
-            && let Some(&oldest @ (_, token, client)) = self.by_age.get_min().map(|(key, ())| key)
-        {
-            self.by_age.remove(&oldest);
-            self.by_token.remove(&(token, client));
-        }
+        self.shrink_to(STORED_PASSCODES_MAX);
     }
 
     fn of(&self, token: DeviceId, client: ClientId) -> &[u64] {
-        self.by_token.get(&(token, client)).map_or(&[], |stored| &stored.moving_factors)
-    }
-
-    fn insert(&mut self, stored: StoredPasscodes) {
-        let StoredPasscodes { token, client, index, .. } = stored;
-        if let Some(before) = self.by_token.insert((token, client), stored) {
-            self.by_age.remove(&(before.index, token, client));
-        }
-        self.by_age.insert((index, token, client), ());
-    }
-
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &StoredPasscodes> {
-        self.by_token.iter().map(|(_, stored)| stored)
-    }
-
-    pub(crate) fn from_records(records: impl IntoIterator<Item = StoredPasscodes>) -> Self {
-        let mut table = Self::default();
-        records.into_iter().for_each(|stored| table.insert(stored));
-        table
+        self.record(&(token, client)).map_or(&[], |stored| &stored.moving_factors)
     }
 }
 

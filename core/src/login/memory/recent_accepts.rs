@@ -7,10 +7,10 @@
 //! An LDAP client can choose the same for the binds from one address within its burst window.
 
 use crate::command::Proof;
+use crate::expiring::{Expiring, ExpiringTable};
 use crate::limits::{ACCEPTED_LOGINS_MAX, DECISION_MS};
 use crate::login::challenge::open_challenge::LoginMark;
 use crate::mutant::Mutant;
-use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 
 /// A login that was accepted.
@@ -27,16 +27,21 @@ pub struct AcceptedLogin {
 }
 
 /// The accepted logins of the last [`DECISION_MS`].
-#[derive(Clone, Default)]
-pub struct AcceptedLogins {
-    by_mark: OrdMap<LoginMark, AcceptedLogin>,
-    by_time: OrdMap<(Timestamp, LoginMark), ()>,
+pub type AcceptedLogins = ExpiringTable<AcceptedLogin>;
+
+impl Expiring for AcceptedLogin {
+    type Key = LoginMark;
+    type Time = Timestamp;
+
+    fn time_and_key(&self) -> (Timestamp, Self::Key) {
+        (self.since, self.mark)
+    }
 }
 
 impl AcceptedLogins {
     /// Returns the login with this mark, if it was accepted recently.
     pub fn get(&self, mark: &LoginMark, now: Timestamp) -> Option<&AcceptedLogin> {
-        self.by_mark.get(mark).filter(|login| now.ms_since(login.since) < DECISION_MS)
+        self.record(mark).filter(|login| now.ms_since(login.since) < DECISION_MS)
     }
 
     /// Returns the login with this mark, if it was accepted recently with `second`.
@@ -56,30 +61,8 @@ impl AcceptedLogins {
     /// at `now`; if there are still too many, also the oldest others.
     pub(crate) fn note(&mut self, login: AcceptedLogin, now: Timestamp) {
         self.insert(login);
-        while let Some(&(since, mark)) = self.by_time.get_min().map(|(key, ())| key) {
-            if now.ms_since(since) < DECISION_MS && self.by_time.len() <= ACCEPTED_LOGINS_MAX {
-                break;
-            }
-            self.by_time.remove(&(since, mark));
-            self.by_mark.remove(&mark);
-        }
-    }
-
-    fn insert(&mut self, login: AcceptedLogin) {
-        if let Some(before) = self.by_mark.insert(login.mark, login) {
-            self.by_time.remove(&(before.since, before.mark));
-        }
-        self.by_time.insert((login.since, login.mark), ());
-    }
-
-    /// Returns all logins, by mark.
-    pub fn iter(&self) -> impl Iterator<Item = &AcceptedLogin> {
-        self.by_mark.iter().map(|(_, login)| login)
-    }
-
-    pub(crate) fn from_records(records: impl IntoIterator<Item = AcceptedLogin>) -> Self {
-        let mut logins = Self::default();
-        records.into_iter().for_each(|login| logins.insert(login));
-        logins
+        self.evict_while(|logins, since| {
+            now.ms_since(since) >= DECISION_MS || logins.count() > ACCEPTED_LOGINS_MAX
+        });
     }
 }

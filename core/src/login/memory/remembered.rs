@@ -6,9 +6,9 @@
 
 use smol_str::SmolStr;
 
+use crate::expiring::{Expiring, ExpiringTable};
 use crate::id::{ClientId, DeviceId, UserId};
 use crate::limits::RECENT_LOGINS_MAX;
-use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 
 /// Shows for which later logins this one counts; see [`crate::client::Scope`].
@@ -36,10 +36,15 @@ pub struct RecentLogin {
 }
 
 /// All logins that are remembered: the latest with each device.
-#[derive(Clone, Default)]
-pub struct RecentLogins {
-    by_key: OrdMap<(LoginKey, DeviceId), RecentLogin>,
-    by_expiry: OrdMap<(Timestamp, LoginKey, DeviceId), ()>,
+pub type RecentLogins = ExpiringTable<RecentLogin>;
+
+impl Expiring for RecentLogin {
+    type Key = (LoginKey, DeviceId);
+    type Time = Timestamp;
+
+    fn time_and_key(&self) -> (Timestamp, Self::Key) {
+        (self.expires, (self.key.clone(), self.device))
+    }
 }
 
 impl RecentLogins {
@@ -54,9 +59,8 @@ impl RecentLogins {
     }
 
     fn of<'a>(&'a self, key: &'a LoginKey) -> impl Iterator<Item = &'a RecentLogin> {
-        let first = (key.clone(), DeviceId([0; 16]));
-        let all = self.by_key.range(first..);
-        all.take_while(move |((held, _), _)| held == key).map(|(_, login)| login)
+        let all = self.iter_from((key.clone(), DeviceId([0; 16])));
+        all.take_while(move |login| login.key == *key)
     }
 
     /// Remembers `login` beside those with other devices. An earlier login with the same device may
@@ -64,7 +68,7 @@ impl RecentLogins {
     /// time, too. Drops logins that have expired at `now`; if there are still too many, also those
     /// that expire first.
     pub(crate) fn remember(&mut self, login: RecentLogin, now: Timestamp) {
-        let before = self.forget(&login.key, login.device);
+        let before = self.record(&login.key());
         let expires = before.map_or(login.expires, |before| before.expires.max(login.expires));
         self.insert(RecentLogin { expires, ..login });
         self.forget_old(now);
@@ -72,10 +76,7 @@ impl RecentLogins {
 
     /// Does what the first release does: `login` replaces all logins under the same key.
     pub(crate) fn replace(&mut self, login: RecentLogin, now: Timestamp) {
-        let before: Vec<_> = self.of(&login.key).map(|before| before.device).collect();
-        for device in before {
-            self.forget(&login.key, device);
-        }
+        self.remove_all(self.of(&login.key).map(Expiring::key).collect());
         self.insert(login);
         self.forget_old(now);
     }
@@ -83,48 +84,13 @@ impl RecentLogins {
     /// Forgets all logins of `user`.
     pub(crate) fn forget_user(&mut self, user: UserId) {
         let first = (LoginKey { user, client: None, remote: "".into() }, DeviceId([0; 16]));
-        let keys = self.by_key.range(first..).map(|(key, _)| key);
-        let theirs: Vec<_> = keys.take_while(|(key, _)| key.user == user).cloned().collect();
-        for (key, device) in theirs {
-            self.forget(&key, device);
-        }
+        let theirs = self.iter_from(first).take_while(|login| login.key.user == user);
+        self.remove_all(theirs.map(Expiring::key).collect());
     }
 
     /// Drops logins that have expired at `now`; if there are still too many, also those that expire
     /// first.
     pub(crate) fn forget_old(&mut self, now: Timestamp) {
-        while let Some((expires, key, device)) =
-            self.by_expiry.get_min().map(|(key, ())| key.clone())
-        {
-            if expires > now && self.by_key.len() <= RECENT_LOGINS_MAX {
-                break;
-            }
-            self.forget(&key, device);
-        }
-    }
-
-    fn insert(&mut self, login: RecentLogin) {
-        self.by_expiry.insert((login.expires, login.key.clone(), login.device), ());
-        self.by_key.insert((login.key.clone(), login.device), login);
-    }
-
-    fn forget(&mut self, key: &LoginKey, device: DeviceId) -> Option<RecentLogin> {
-        let login = self.by_key.remove(&(key.clone(), device))?;
-        self.by_expiry.remove(&(login.expires, key.clone(), device));
-        Some(login)
-    }
-
-    /// Returns all logins, by key.
-    pub fn iter(&self) -> impl Iterator<Item = &RecentLogin> {
-        self.by_key.iter().map(|(_, login)| login)
-    }
-
-    pub(crate) fn from_records(records: Vec<RecentLogin>) -> Self {
-        let mut logins = Self::default();
-        for login in records {
-            logins.forget(&login.key, login.device);
-            logins.insert(login);
-        }
-        logins
+        self.expire(now, RECENT_LOGINS_MAX);
     }
 }

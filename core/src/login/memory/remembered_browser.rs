@@ -7,12 +7,12 @@
 use std::sync::Arc;
 
 use crate::campaign::Standing;
+use crate::expiring::{Expiring, ExpiringTable};
 use crate::factor::Factor;
 use crate::id::{BrowserId, ClientId, UserId};
 use crate::limits::USER_BROWSERS_MAX;
 use crate::login::attempt::Asker;
 use crate::login::browser::Browser;
-use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::time_correction::Shift;
@@ -49,22 +49,22 @@ pub struct RememberedBrowser {
 }
 
 /// All remembered browsers.
-#[derive(Clone, Default)]
-pub struct RememberedBrowsers {
-    by_user: OrdMap<(UserId, BrowserId), Arc<RememberedBrowser>>,
-    by_end: OrdMap<(Timestamp, UserId, BrowserId), ()>,
+pub type RememberedBrowsers = ExpiringTable<Arc<RememberedBrowser>>;
+
+impl Expiring for Arc<RememberedBrowser> {
+    type Key = (UserId, BrowserId);
+    type Time = Timestamp;
+
+    fn time_and_key(&self) -> (Timestamp, Self::Key) {
+        (self.until, (self.user, self.id))
+    }
 }
 
 impl RememberedBrowsers {
-    /// All of them, by user. Some may have expired.
-    pub fn iter(&self) -> impl Iterator<Item = &RememberedBrowser> {
-        self.by_user.iter().map(|(_, browser)| browser.as_ref())
-    }
-
     /// Those of `user`. Some may have expired.
     pub(crate) fn of(&self, user: UserId) -> impl Iterator<Item = &RememberedBrowser> {
-        let all = self.by_user.range((user, BrowserId([0; 16]))..);
-        all.map(|(_, browser)| browser.as_ref()).take_while(move |browser| browser.user == user)
+        let all = self.iter_from((user, BrowserId([0; 16])));
+        all.map(Arc::as_ref).take_while(move |browser| browser.user == user)
     }
 
     /// Adds `new`, in place of any that the same login has added. If its user has too many then, the
@@ -76,15 +76,15 @@ impl RememberedBrowsers {
         if let Some(id) = idlest.map(|one| one.id)
             && self.of(new.user).count() >= USER_BROWSERS_MAX
         {
-            self.remove(new.user, id);
+            self.remove(&(new.user, id));
         }
-        self.insert(new);
+        self.insert(Arc::new(new));
     }
 
     /// Records that the browser with this digest has replaced a second factor.
     pub(crate) fn note_use(&mut self, user: UserId, digest: &BrowserDigest, now: Timestamp) {
         let id = self.of(user).find(|one| one.digest == *digest).map(|one| one.id);
-        if let Some(browser) = id.and_then(|id| self.by_user.get_mut(&(user, id))) {
+        if let Some(browser) = id.and_then(|id| self.record_mut(&(user, id))) {
             Arc::make_mut(browser).used = Some(now);
         }
     }
@@ -105,51 +105,22 @@ impl RememberedBrowsers {
         user: UserId,
         is_meant: impl Fn(&RememberedBrowser) -> bool,
     ) {
-        let meant: Vec<_> = self.of(user).filter(|one| is_meant(one)).map(|one| one.id).collect();
-        meant.into_iter().for_each(|id| self.remove(user, id));
+        let meant = self.of(user).filter(|one| is_meant(one));
+        self.remove_all(meant.map(|one| (user, one.id)).collect());
     }
 
     /// Removes those that have expired at `now`.
     pub(crate) fn forget_expired(&mut self, now: Timestamp) {
-        while let Some(&(until, user, id)) = self.by_end.get_min().map(|(key, ())| key)
-            && until <= now
-        {
-            self.remove(user, id);
-        }
+        self.evict_while(|_, until| until <= now);
     }
 
     /// Ends those that a clock has dated while it ran ahead: they would last too long.
     pub(crate) fn correct_time(&mut self, shift: Shift) {
-        let kept = self.iter().filter(|one| shift.moment(one.since) == one.since);
-        let kept = kept.map(|one| RememberedBrowser {
-            used: one.used.map(|used| shift.moment(used)),
-            ..one.clone()
+        self.retain(|browser| !shift.is_ahead(browser.since));
+        self.rewrite(|browser| {
+            let used = browser.used.map(|used| shift.moment(used));
+            Some(Arc::new(RememberedBrowser { used, ..RememberedBrowser::clone(browser) }))
         });
-        *self = Self::from_records(kept.collect());
-    }
-
-    fn retain(&mut self, stays: impl Fn(&RememberedBrowser) -> bool) {
-        let gone: Vec<_> =
-            self.iter().filter(|one| !stays(one)).map(|one| (one.user, one.id)).collect();
-        gone.into_iter().for_each(|(user, id)| self.remove(user, id));
-    }
-
-    fn insert(&mut self, browser: RememberedBrowser) {
-        self.remove(browser.user, browser.id);
-        self.by_end.insert((browser.until, browser.user, browser.id), ());
-        self.by_user.insert((browser.user, browser.id), Arc::new(browser));
-    }
-
-    fn remove(&mut self, user: UserId, id: BrowserId) {
-        if let Some(browser) = self.by_user.remove(&(user, id)) {
-            self.by_end.remove(&(browser.until, user, id));
-        }
-    }
-
-    pub(crate) fn from_records(records: Vec<RememberedBrowser>) -> Self {
-        let mut all = Self::default();
-        records.into_iter().for_each(|browser| all.insert(browser));
-        all
     }
 }
 
