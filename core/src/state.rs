@@ -82,10 +82,10 @@ use crate::user::{User, UserEntry};
 use crate::web::{EntraLinks, SigningKey};
 
 /// Everything that is replicated.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct State {
     pub(crate) time: Timestamp,
-    pub(crate) feature_level: u32,
+    pub(crate) feature_level: FeatureLevel,
     pub(crate) users: OrdMap<UserId, Arc<User>>,
     pub(crate) user_names: OrdMap<UserName, UserId>,
     /// Who has each of the users' [`User::names`].
@@ -186,92 +186,13 @@ pub struct State {
     pub(crate) forwarded: Option<u64>,
 }
 
-impl Default for State {
+/// The feature level that is enabled. An empty log has the oldest.
+#[derive(Clone, Copy)]
+pub(crate) struct FeatureLevel(pub(crate) u32);
+
+impl Default for FeatureLevel {
     fn default() -> Self {
-        Self {
-            time: Timestamp(0),
-            feature_level: Format::OLDEST.level(),
-            users: OrdMap::default(),
-            user_names: OrdMap::default(),
-            names: Names::default(),
-            respelled: OrdMap::default(),
-            devices: OrdMap::default(),
-            serials: OrdMap::default(),
-            barred_imports: OrdMap::default(),
-            fingerprints: Fingerprints::default(),
-            restrictions: Restrictions::default(),
-            unconfirmed: OrdMap::default(),
-            clients: OrdMap::default(),
-            client_index: ClientIndex::default(),
-            clients_revision: 0,
-            policies: OrdMap::default(),
-            next_expiry: None,
-            user_exemptions: OrdMap::default(),
-            groups: Groups::default(),
-            directories: OrdMap::default(),
-            directories_revision: 0,
-            dictionaries: OrdMap::default(),
-            dictionaries_revision: 0,
-            providers: OrdMap::default(),
-            recordings: OrdMap::default(),
-            backups: Backups::default(),
-            settings: Settings::default(),
-            setup: Setup::default(),
-            answered_challenges: AnsweredChallenges::default(),
-            open_challenges: OpenChallenges::default(),
-            activations: Activations::default(),
-            held_replies: HeldReplies::default(),
-            recent_logins: RecentLogins::default(),
-            browsers: RememberedBrowsers::default(),
-            attempts: Attempts::default(),
-            events: Events::default(),
-            sent_alerts: Arc::default(),
-            incidents: OrdMap::default(),
-            transactions: Transactions::default(),
-            nodes: Nodes::default(),
-            data_keys: DataKeys::default(),
-            unfinished: UnfinishedLogins::default(),
-            sms_dedup: SmsDedup::default(),
-            spent_steps: OrdMap::default(),
-            accepted_logins: AcceptedLogins::default(),
-            burst_answers: BurstAnswers::default(),
-            redemptions: Redemptions::default(),
-            revoked_before: OrdMap::default(),
-            capabilities: CapabilityTable::default(),
-            requests: Requests::default(),
-            receipts: Receipts::default(),
-            roles: OrdMap::default(),
-            administrators: OrdMap::default(),
-            history: History::default(),
-            audit_notices: OrdMap::default(),
-            deleted: DeletedUsers::default(),
-            totals: Totals::default(),
-            privileges: Privileges::default(),
-            campaigns: Campaigns::default(),
-            annotations: OrdMap::default(),
-            accesses: Accesses::default(),
-            enrolments: Enrolments::default(),
-            notices: Notices::default(),
-            sources: Sources::default(),
-            https: Arc::default(),
-            signing_keys: OrdMap::default(),
-            entra_links: EntraLinks::default(),
-            former_names: FormerNames::default(),
-            application_names: ApplicationNames::default(),
-            stored_passcodes: StoredPasscodeTable::default(),
-            guesses: OrdMap::default(),
-            denied_inputs: OrdMap::default(),
-            requirements: OrdMap::default(),
-            habits: OrdMap::default(),
-            habits_since: Timestamp(0),
-            attestation_roots: Arc::default(),
-            access_passes: OrdMap::default(),
-            help_calls: OrdMap::default(),
-            gateways: Gateways::default(),
-            leases: Leases::default(),
-            fork: None,
-            forwarded: None,
-        }
+        Self(Format::OLDEST.level())
     }
 }
 
@@ -313,7 +234,7 @@ impl State {
 
     /// The feature level that is enabled.
     pub fn feature_level(&self) -> u32 {
-        self.feature_level
+        self.feature_level.0
     }
 
     /// The user with this id.

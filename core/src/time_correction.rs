@@ -4,11 +4,19 @@
 //! and all times that lie ahead move back by the same amount: locks and blocks last no longer than
 //! they would have. Bypasses, open challenges and remembered logins may come from the wrong time,
 //! and would admit users. So these end.
+//!
+//! Some times stay as they are:
+//!
+//! * The dates in policies, exemptions and restrictions. Administrators choose them, whatever the clock shows.
+//! * The times of leases. They stand for steps that a deputy may accept, and it may not hear of this.
+//! * The steps of barred imports. One that was accepted while the time was ahead must stay used up.
+//! * The times of incidents. The sender takes a time in the future for long ago.
+//! * The end of a staged transaction. The next transaction replaces one that was abandoned.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::client::{Client, ClientKind, PreviousSecret, RadiusClient, WebProtocol};
+use crate::client::{Client, ClientKind, RadiusClient, WebProtocol};
 use crate::factor::totp;
 use crate::id::DeviceId;
 use crate::limits::{CHALLENGE_MS_MAX, TIME_AHEAD_MS};
@@ -82,145 +90,19 @@ impl State {
         let shift = Shift { now, by_ms };
         self.correct_steps(shift);
         self.correct_links(shift);
-        let stays_ended = self.rules().revokes_early;
-        // This names all tables, so that the compiler asks you what to do with the times of a new
-        // one.
-        let Self {
-            time,
-            users,
-            devices,
-            clients,
-            settings,
-            setup,
-            answered_challenges,
-            open_challenges,
-            activations,
-            held_replies,
-            recent_logins,
-            browsers,
-            attempts,
-            events,
-            nodes,
-            https,
-            signing_keys,
-            unfinished,
-            spent_steps: _,
-            accepted_logins,
-            burst_answers,
-
-            sms_dedup,
-            capabilities: _,
-            feature_level: _,
-            user_names: _,
-            names: _,
-            requests: _,
-            receipts,
-            roles: _,
-            administrators: _,
-            sent_alerts: _,
-            // The sender takes a time in the future for long ago.
-            incidents: _,
-            // The next transaction replaces the parts of one that was abandoned.
-            transactions: _,
-            history,
-            audit_notices: _,
-            deleted,
-            totals,
-            privileges,
-            campaigns,
-            annotations,
-            forwarded: _,
-            accesses,
-            enrolments,
-            notices,
-            sources,
-            groups,
-            // Administrators choose these times as dates, whatever the clock shows.
-            policies: _,
-            next_expiry: _,
-            user_exemptions: _,
-            restrictions: _,
-            unconfirmed: _,
-
-            respelled: _,
-            serials: _,
-            // A step that was accepted while the time was ahead must stay used up.
-            barred_imports: _,
-            fingerprints: _,
-            client_index: _,
-            clients_revision: _,
-            directories: _,
-            directories_revision: _,
-            dictionaries: _,
-            dictionaries_revision: _,
-            providers: _,
-            recordings: _,
-            backups,
-            data_keys: _,
-            redemptions: _,
-            revoked_before: _,
-            entra_links: _,
-            former_names: _,
-            application_names: _,
-            stored_passcodes: _,
-            guesses,
-            denied_inputs,
-            requirements: _,
-            habits,
-            habits_since,
-            attestation_roots: _,
-            access_passes,
-            help_calls,
-            gateways,
-            // These times stand for steps that a deputy may accept, and it may not hear of this.
-            leases: _,
-            fork: _,
-        } = self;
-        let ahead = *time;
-        *time = now;
-        change(users, |user| is_user_ahead(user, shift), |user| correct_user(user, shift));
-        change(
-            devices,
-            |device| is_device_ahead(device, shift),
-            |device| correct_device(device, shift),
-        );
+        let ahead = std::mem::replace(&mut self.time, now);
+        self.correct_users(shift);
+        self.correct_sign_ins(shift);
         // An end that lies after the latest entry moves back with it. An earlier end may have been
         // set before the clock ran ahead, so it stays as the administrator set it.
-        let outlasts = |previous: &PreviousSecret| previous.until > ahead;
         change(
-            clients,
-            |client| {
-                let previous = client.radius().and_then(|radius| radius.previous_secret.as_ref());
-                previous.is_some_and(outlasts)
-            },
-            |client| {
-                if let ClientKind::Radius(RadiusClient {
-                    previous_secret: Some(previous), ..
-                }) = &mut client.kind
-                {
-                    previous.until = shift.back(previous.until);
-                }
-            },
-        );
-        let previous_end = |client: &Client| match &client.web()?.protocol {
-            WebProtocol::Oidc(oidc) => oidc.secret?.previous.map(|previous| previous.until),
-            WebProtocol::Entra(_) | WebProtocol::Saml(_) | WebProtocol::Proxy(_) => None,
-        };
-        change(
-            clients,
-            |client| previous_end(client).is_some_and(|until| until > ahead),
-            |client| {
-                if let ClientKind::Web(web) = &mut client.kind
-                    && let WebProtocol::Oidc(oidc) = &mut web.protocol
-                    && let Some(previous) = oidc.secret.as_mut().and_then(|it| it.previous.as_mut())
-                {
-                    previous.until = shift.back(previous.until);
-                }
-            },
+            &mut self.clients,
+            |client| previous_secret_end(client).is_some_and(|until| until > ahead),
+            |client| correct_previous_secret(client, shift),
         );
         // A key that has signed goes on doing so. One that waits keeps the rest of its delay.
         change(
-            signing_keys,
+            &mut self.signing_keys,
             |key| {
                 shift.is_ahead(key.created) || key.signs_from.is_some_and(|it| shift.is_ahead(it))
             },
@@ -229,74 +111,86 @@ impl State {
                 key.signs_from = key.signs_from.map(|from| shift.moment(from));
             },
         );
-        accesses.correct_time(shift, ahead, stays_ended);
-        receipts.correct_time(shift);
-        groups.correct_time(shift);
-        gateways.correct_time(shift);
-        history.correct_time(shift);
+        self.accesses.correct_time(shift, ahead, self.rules().revokes_early);
+        self.receipts.correct_time(shift);
+        self.groups.correct_time(shift);
+        self.gateways.correct_time(shift);
+        self.history.correct_time(shift);
+        self.totals.correct_time(shift, now);
+        self.privileges.correct_time(shift);
+        self.campaigns.correct_time(shift);
+        self.notices.correct_time(shift);
+        self.sources.correct_time(shift);
+        self.settings.correct_time(shift);
+        self.events.correct_time(shift);
+        self.nodes.correct_time(shift);
+        self.setup.correct_time(shift);
+        // No backup must wait for a time that only a wrong clock has reached.
+        self.backups.restart(now);
+        // At worst, the certificate is renewed early.
+        if let Some(due) = self.https.order.due {
+            Arc::make_mut(&mut self.https).order.due = Some(shift.moment(due));
+        }
+        self.end_undated_grants();
+    }
+
+    fn correct_users(&mut self, shift: Shift) {
         change(
-            &mut deleted.users,
+            &mut self.users,
+            |user| is_user_ahead(user, shift),
+            |user| correct_user(user, shift),
+        );
+        change(
+            &mut self.deleted.users,
             |entry| shift.is_ahead(entry.deleted),
             |entry| {
                 entry.deleted = shift.moment(entry.deleted);
                 correct_user(&mut entry.user, shift);
             },
         );
-        change(
-            &mut deleted.devices,
-            |device| is_device_ahead(device, shift),
-            |device| correct_device(device, shift),
-        );
-        totals.correct_time(shift, now);
-        privileges.correct_time(shift);
-        campaigns.correct_time(shift);
-        *annotations =
-            annotations.iter().map(|(&id, it)| (id, Arc::new(it.corrected(shift)))).collect();
-        notices.correct_time(shift);
-        sources.correct_time(shift);
-        // No backup must wait for a time that only a wrong clock has reached.
-        backups.restart(now);
-        sms_dedup.0.rewrite(|seen| Some(SeenSms { at: shift.moment(seen.at), ..*seen }));
-        accepted_logins
-            .rewrite(|login| Some(AcceptedLogin { since: shift.moment(login.since), ..*login }));
-        settings.correct_time(shift);
-        attempts.correct_time(shift);
-        events.correct_time(shift);
-        nodes.correct_time(shift);
-        // At worst, the certificate is renewed early.
-        if let Some(due) = https.order.due {
-            Arc::make_mut(https).order.due = Some(shift.moment(due));
+        for devices in [&mut self.devices, &mut self.deleted.devices] {
+            change(
+                devices,
+                |device| is_device_ahead(device, shift),
+                |device| correct_device(device, shift),
+            );
         }
+        change_all(&mut self.annotations, |notes| Arc::new(notes.corrected(shift)));
+        change_all(&mut self.guesses, |it| Guesses { last: shift.moment(it.last), ..*it });
+        change_all(&mut self.denied_inputs, |inputs| {
+            inputs.iter().map(|it| DeniedInput { seen: shift.moment(it.seen), ..*it }).collect()
+        });
+        change_all(&mut self.habits, |it| Habits { active: shift.moment(it.active), ..it.clone() });
+        self.habits_since = shift.moment(self.habits_since);
+    }
+
+    fn correct_sign_ins(&mut self, shift: Shift) {
+        self.attempts.correct_time(shift);
+        self.browsers.correct_time(shift);
+        self.sms_dedup.0.rewrite(|seen| Some(SeenSms { at: shift.moment(seen.at), ..*seen }));
+        self.accepted_logins
+            .rewrite(|login| Some(AcceptedLogin { since: shift.moment(login.since), ..*login }));
         // Keeps the answers to challenges that could still be shown again.
-        let answered = answered_challenges.iter().filter(|one| !shift.outlives(one.expires));
-        *answered_challenges = AnsweredChallenges::from_records(answered.collect());
-        held_replies.retain(|reply| !shift.outlives(reply.expires));
-        let open = open_challenges.iter().filter(|open| !shift.is_ahead(open.opened)).cloned();
-        *open_challenges = OpenChallenges::from_records(open.collect());
-        recent_logins.retain(|login| !shift.is_ahead(login.since));
-        browsers.correct_time(shift);
-        setup.correct_time(shift);
-        let guessed =
-            guesses.iter().map(|(&id, it)| (id, Guesses { last: shift.moment(it.last), ..*it }));
-        *guesses = guessed.collect();
-        let seen = |it: &DeniedInput| DeniedInput { seen: shift.moment(it.seen), ..*it };
-        let denied =
-            denied_inputs.iter().map(|(&id, all)| (id, Arc::from_iter(all.iter().map(seen))));
-        *denied_inputs = denied.collect();
-        let active = |it: &Habits| Habits { active: shift.moment(it.active), ..it.clone() };
-        *habits = habits.iter().map(|(&id, it)| (id, active(it))).collect();
-        *habits_since = shift.moment(*habits_since);
-        // Nobody knows when these began. A user who needs one gets a new one.
-        *access_passes = OrdMap::default();
-        *help_calls = OrdMap::default();
+        let answered = self.answered_challenges.iter().filter(|one| !shift.outlives(one.expires));
+        self.answered_challenges = AnsweredChallenges::from_records(answered.collect());
+        self.held_replies.retain(|reply| !shift.outlives(reply.expires));
+        let open = self.open_challenges.iter().filter(|open| !shift.is_ahead(open.opened));
+        self.open_challenges = OpenChallenges::from_records(open.cloned().collect());
+        self.recent_logins.retain(|login| !shift.is_ahead(login.since));
+        self.unfinished = UnfinishedLogins::default();
+        self.burst_answers = BurstAnswers::default();
+    }
+
+    /// Nobody knows when these began. A user who needs one gets a new one.
+    fn end_undated_grants(&mut self) {
+        self.access_passes = OrdMap::default();
+        self.help_calls = OrdMap::default();
+        self.enrolments = Enrolments::default();
         // Letters cannot be sent again so easily, and their deadline is a date.
-        let letters = activations.iter().filter(|it| it.campaign.is_some());
-        *activations = Activations::from_records(
+        let letters = self.activations.iter().filter(|it| it.campaign.is_some());
+        self.activations = Activations::from_records(
             letters.map(|it| Activation { requests: None, ..*it }).collect(),
         );
-        *enrolments = Enrolments::default();
-        *unfinished = UnfinishedLogins::default();
-        *burst_answers = BurstAnswers::default();
         for (&campaign, _) in self.campaigns.records.clone().iter() {
             self.follow_campaign_codes(campaign);
         }
@@ -372,6 +266,33 @@ fn change<K: Ord + Clone, V: Clone>(
         if let Some(value) = map.get_mut(&key) {
             change(Arc::make_mut(value));
         }
+    }
+}
+
+fn change_all<K: Ord + Copy, V: Clone>(map: &mut OrdMap<K, V>, changed: impl Fn(&V) -> V) {
+    *map = map.iter().map(|(&key, value)| (key, changed(value))).collect();
+}
+
+fn previous_secret_end(client: &Client) -> Option<Timestamp> {
+    if let Some(radius) = client.radius() {
+        return Some(radius.previous_secret.as_ref()?.until);
+    }
+    match &client.web()?.protocol {
+        WebProtocol::Oidc(oidc) => Some(oidc.secret?.previous?.until),
+        WebProtocol::Entra(_) | WebProtocol::Saml(_) | WebProtocol::Proxy(_) => None,
+    }
+}
+
+fn correct_previous_secret(client: &mut Client, shift: Shift) {
+    if let ClientKind::Radius(RadiusClient { previous_secret: Some(previous), .. }) =
+        &mut client.kind
+    {
+        previous.until = shift.back(previous.until);
+    } else if let ClientKind::Web(web) = &mut client.kind
+        && let WebProtocol::Oidc(oidc) = &mut web.protocol
+        && let Some(previous) = oidc.secret.as_mut().and_then(|it| it.previous.as_mut())
+    {
+        previous.until = shift.back(previous.until);
     }
 }
 

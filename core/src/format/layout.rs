@@ -18,6 +18,8 @@
 //!   another value needs the newer feature level, like a command with an added variant.
 //! * The history and `log dump` name fields and variants as they stand here. After a rename, `new as old`
 //!   keeps the released name.
+//! * `where [...]` after a field or variant says what becomes of its times, group names and secrets; see
+//!   [`super::holds`]. It changes no byte.
 //! * `#[moved]` marks a field that older formats store somewhere else, and `#![earlier(Type)]` names the
 //!   code that puts it there; see [`Earlier`].
 //!
@@ -60,6 +62,7 @@ pub(super) trait Earlier<T> {
 macro_rules! layouts {
     ($format:ident: $($kind:ident $name:ident $body:tt)*) => {$(
         $crate::format::layout::check_types!($kind $name $body);
+        $crate::format::holds::declare_holds!($format $kind $name $body);
         // Each later format appends what it adds.
         $crate::format::layout::implement!([v2 v3 v4 v5 v6] $name $kind $format $body);
     )*};
@@ -72,6 +75,7 @@ macro_rules! additions {
         $(
             const _: Option<&$name> = None;
             $crate::format::layout::check_types!($kind $name $body);
+            $crate::format::holds::declare_holds!($format $kind $name $body);
         )*
         $crate::format::layout::additions!(($) $format $($name $body)*);
     };
@@ -91,17 +95,18 @@ macro_rules! additions {
 macro_rules! check_types {
     (struct $name:ident {
         $(#![earlier($earlier:path)])?
-        $($(#[$mode:ident])? $field:ident $(as $label:ident)?: $type:ty,)*
+        $($(#[$mode:ident])? $field:ident $(as $label:ident)?: $type:ty $(where $answers:tt)?,)*
     }) => {
         $(const _: fn($name) -> $type = |it| it.$field;)*
     };
-    (struct $name:ident ($type:ty)) => {
+    (struct $name:ident ($type:ty $(where $answers:tt)?)) => {
         const _: fn($type) -> $name = $name;
     };
     (enum $name:ident {
         $(#![earlier($earlier:path)])?
         $($tag:literal => $variant:ident $(as $label:ident)?
-            $(($($item:ty),*))? $({ $($field:ident $(as $field_label:ident)?: $type:ty),* $(,)? })?,)*
+            $(($($item:ty),*))? $({ $($field:ident $(as $field_label:ident)?: $type:ty),* $(,)? })?
+            $(where $answers:tt)?,)*
     }) => {$(
         $(const _: fn($($item),*) -> $name = $name::$variant;)?
         $(const _: fn($($type),*) -> $name = |$($field),*| $name::$variant { $($field),* };)?
@@ -128,11 +133,13 @@ macro_rules! implement {
     ([$next:ident $($later:ident)*] $($so_far:tt)*) => {
         $crate::format::$next::append!([$($later)*] $($so_far)*);
     };
-    ([] $name:ident struct $first:ident ($type:ty)) => {
+    ([] $name:ident struct $first:ident ($type:ty $(where $answers:tt)?)) => {
         const _: () = {
             use $crate::format::layout::prelude::*;
 
             impl Stored for $name {
+                const HOLDS: Holds = holds!($name: $first);
+
                 fn write(&self, out: &mut Writer) {
                     self.0.write(out);
                 }
@@ -148,10 +155,11 @@ macro_rules! implement {
         };
     };
     ([] $name:ident struct
-        $first:ident { $($field:ident $(as $label:ident)?: $type:ty,)* }
+        $first:ident { $($field:ident $(as $label:ident)?: $type:ty $(where $answers:tt)?,)* }
         $($since:ident {
             $(#![earlier($earlier:path)])?
-            $($(#[$mode:ident])? $added:ident $(as $added_label:ident)?: $added_type:ty,)*
+            $($(#[$mode:ident])? $added:ident $(as $added_label:ident)?: $added_type:ty
+                $(where $added_answers:tt)?,)*
         })*
     ) => {
         const _: () = {
@@ -159,6 +167,8 @@ macro_rules! implement {
 
             #[allow(unused_variables, reason = "a command may have no fields")]
             impl Stored for $name {
+                const HOLDS: Holds = holds!($name: $first $($since)*);
+
                 fn write(&self, out: &mut Writer) {
                     $($(write_earlier!($earlier, $since, self, out);)?)*
                     let Self { $($field,)* $($($added,)*)* } = self; // A new field goes into v6.rs.
@@ -192,7 +202,8 @@ macro_rules! implement {
         $(#![earlier($earlier:path)])?
         $($tag:literal => $variant:ident $(as $label:ident)?
             $(($one:ty $(, $two:ty)?))?
-            $({ $($field:ident $(as $field_label:ident)?: $type:ty),* $(,)? })?,)*
+            $({ $($field:ident $(as $field_label:ident)?: $type:ty),* $(,)? })?
+            $(where $answers:tt)?,)*
     })*) => {
         const _: () = {
             use $crate::format::layout::prelude::*;
@@ -205,6 +216,8 @@ macro_rules! implement {
             );
 
             impl Stored for $name {
+                const HOLDS: Holds = holds!($name: $($since)*);
+
                 fn write(&self, out: &mut Writer) {
                     $($(write_earlier!($earlier, $since, self, out);)?)*
                     match self { // A new variant goes into v6.rs.
@@ -301,6 +314,7 @@ pub(super) mod prelude {
     pub(in crate::format) use crate::format::Format;
     pub(in crate::format) use crate::format::bytes::{Malformed, Reader, Writer};
     pub(in crate::format) use crate::format::description::Description;
+    pub(in crate::format) use crate::format::holds::{Holds, holds};
     pub(in crate::format) use crate::format::stored::Stored;
 }
 
@@ -311,6 +325,9 @@ mod tests {
     use super::*;
     use crate::format::Fields;
     use crate::format::codec::{DecodeError, EncodeError};
+    use crate::format::holds::{ANYTHING, NOTHING, TEXTS, declare_holds};
+    use crate::format::stored::Stored;
+    use crate::user::User;
 
     #[derive(Debug, PartialEq)]
     struct Host {
@@ -326,6 +343,10 @@ mod tests {
 
     implement!([] Host struct V1 { role as duty: Role, } V3 { site: Arc<str>, });
     implement!([] Role enum V1 { 0 => Voter(u8), } V3 { 1 => Witness, });
+    declare_holds!(V1 struct Host { role: Role, });
+    declare_holds!(V3 struct Host { site: Arc<str>, });
+    declare_holds!(V1 enum Role { 0 => Voter(u8), });
+    declare_holds!(V3 enum Role { 1 => Witness, });
 
     fn host(site: &str, role: Role) -> Host {
         Host { site: site.into(), role }
@@ -341,6 +362,11 @@ mod tests {
         assert_eq!(Writer::of(&plain, Format::V2).finish_whole().expect("fits"), [1, 0, 7]);
         assert_eq!(decode(&[1, 0, 7]).expect("decodes"), plain);
         assert_eq!(Format::needed_for(&plain), Format::V1);
+    }
+
+    #[test]
+    fn type_holds_what_its_fields_of_all_formats_hold() {
+        assert_eq!([Role::HOLDS, Host::HOLDS, User::HOLDS], [NOTHING, TEXTS, ANYTHING]);
     }
 
     #[test]

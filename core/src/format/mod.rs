@@ -21,6 +21,7 @@ mod bytes;
 pub mod codec;
 mod description;
 mod embedded;
+mod holds;
 mod layout;
 mod outdated;
 mod preview;
@@ -137,7 +138,7 @@ impl Format {
 impl State {
     /// The format of the enabled feature level.
     pub fn format(&self) -> Format {
-        Format::of_level(self.feature_level)
+        Format::of_level(self.feature_level.0)
     }
 
     /// Checks that the enabled feature level knows everything in `command`.

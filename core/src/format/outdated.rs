@@ -27,7 +27,7 @@ pub struct Raise {
 impl State {
     /// Whether no node may serve from this state. That of a new node is outdated until it has caught up.
     pub fn is_outdated(&self) -> bool {
-        self.feature_level < OLDEST_SERVED.level()
+        self.feature_level.0 < OLDEST_SERVED.level()
     }
 
     /// What it takes to serve from this state.

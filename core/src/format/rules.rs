@@ -249,7 +249,7 @@ impl State {
     /// The rules of the enabled feature level.
     #[inline]
     pub fn rules(&self) -> Rules {
-        Rules::at(self.feature_level)
+        Rules::at(self.feature_level.0)
     }
 
     /// Checks that a rule holds.

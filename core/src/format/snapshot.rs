@@ -9,6 +9,7 @@ use super::Format;
 use super::bytes::{Malformed, Reader, Writer};
 use super::codec::{DecodeError, EncodeError};
 use super::description::Description;
+use super::holds::{Holds, NOTHING, check_field};
 use super::stored::Stored;
 use super::v2::SideTables;
 use crate::access::Accesses;
@@ -42,174 +43,115 @@ pub enum SnapshotError {
     Contradiction(&'static str),
 }
 
-/// Lists the parts of a snapshot in their order, each with the formats that have it. `state` is the
-/// state and `side` are the [`SideTables`].
+/// Lists the parts of a snapshot in their order, each with the feature levels that have it. A part is
+/// a field of the state, or `in` one of its tables or the [`SideTables`]. The compiler asks for every
+/// field of the state, and from level 6 on for [what a part holds](super::holds).
 macro_rules! parts {
-    (|$state:ident, $side:ident| $($formats:pat => $($part:expr),+;)*) => {
+    (
+        |$state:ident, $side:ident|
+        $($first:literal..$($end:literal)?
+            $(=> $($field:ident $(where $answers:tt)?),+)?
+            $(in $table:expr => $($part:ident $(where $part_answers:tt)?),+)?;)*
+        $($reason:ident: $($other:ident),+;)*
+    ) => {
         fn write_parts($state: &State, $side: &SideTables, out: &mut Writer) {
-            $(if matches!($state.format().level(), $formats) {
-                $($part.write(out);)+
+            $(if matches!($state.format().level(), $first..$($end)?) {
+                $($($state.$field.write(out);)+)?
+                $($($table.$part.write(out);)+)?
             })*
         }
 
         fn read_parts(input: &mut Reader<'_>) -> Result<(State, SideTables), Malformed> {
             let (mut $state, mut $side) = (State::default(), SideTables::default());
-            $(if matches!($state.format().level(), $formats) {
-                $($part = input.read()?;)+
+            $(if matches!($state.format().level(), $first..$($end)?) {
+                $($($state.$field = input.read()?;)+)?
+                $($($table.$part = input.read()?;)+)?
             })*
             Ok(($state, $side))
         }
+
+        #[allow(unused_variables, reason = "a part is in the state or in the side tables")]
+        const _: fn(State) = |state| {
+            // A new field of the state goes into `parts!`.
+            let State { $($($($field: _,)+)?)* $($($other: _,)+)* } = state;
+            $(
+                $($(check_field!($field, held($first, |$state, $side| &$state.$field), $($answers)?);)+)?
+                $($(check_field!($part, held($first, |$state, $side| &$table.$part), $($part_answers)?);)+)?
+            )*
+        };
     };
 }
 
-parts! { |state, side|
-    1.. => state.time, state.feature_level, state.users, state.devices;
-    1.. => state.clients, state.clients_revision, state.directories, state.directories_revision;
-    1.. => state.dictionaries, state.dictionaries_revision, state.providers, state.recordings;
-    1.. => state.settings, state.answered_challenges, state.open_challenges, state.activations;
-    1.. => state.held_replies, state.recent_logins, state.attempts, state.events;
-    1.. => state.nodes, state.data_keys;
-    2.. => state.unfinished, state.attempts.steps;
-    2 => side.valid_since;
-    2.. => state.sms_dedup, state.spent_steps, state.accepted_logins, state.capabilities;
-    2 => side.names;
-    2.. => state.requests, state.roles, state.administrators, state.history, state.accesses;
-    2 => side.explanations;
-    2.. => state.attempts.explanations, state.enrolments, state.notices;
-    2 => side.app_tokens, side.replaces;
-    2.. => state.forwarded;
-    3.. => state.receipts.earlier, state.receipts.table, state.activations.reminders;
-    3.. => state.setup;
-    3.. => state.history.salt_source, state.history.unsalted_until, state.history.unsealed_until;
-    3.. => state.https;
-    3.. => state.attempts.expired, state.attempts.awaited, state.sent_alerts;
-    3.. => state.sources.records, state.notices.next, state.burst_answers, state.redemptions;
-    3.. => state.backups.schedule, state.backups.nodes;
-    3.. => state.browsers;
-    3.. => state.former_names;
-    3.. => state.barred_imports;
-    3.. => state.accesses.at_clients, state.signing_keys, state.entra_links;
-    3.. => state.leases.by_deputy, state.leases.tokens;
-    3.. => state.leases.lapsed_until, state.leases.lost_until, state.leases.lost_ms;
-    4.. => state.application_names.pinned, state.application_names.reserved;
-    4.. => state.revoked_before, state.stored_passcodes;
-    4.. => state.groups.records, state.policies, state.user_exemptions;
-    4.. => state.guesses, state.habits, state.habits_since, state.attestation_roots;
-    4.. => state.access_passes, state.help_calls;
-    4.. => state.accesses.logouts.entered, state.accesses.logouts.pending;
-    5.. => state.accesses.logouts.evidence, state.denied_inputs, state.requirements;
-    5.. => state.incidents, state.transactions.count, state.transactions.staged;
-    5.. => state.transactions.bindings, state.transactions.first_cluster;
-    5.. => state.gateways.coverage.sightings, state.gateways.coverage.swept;
-    5.. => state.gateways.drills.records, state.gateways.drills.trials, state.gateways.drills.ignored;
-    5.. => state.gateways.sessions.table, state.gateways.sessions.opened, state.gateways.sessions.holds;
-    5.. => state.gateways.sessions.recent;
-    5.. => state.history.audit_digest, state.history.sign_ins_from, state.history.measured;
-    5.. => state.history.hold, state.audit_notices;
-    5.. => state.deleted.users, state.deleted.devices;
-    5.. => state.totals.counted, state.totals.counted_until, state.totals.gaps, state.totals.series;
-    5.. => state.totals.applications, state.totals.counts, state.totals.returns, state.totals.coverage;
-    5.. => state.totals.last_sign_ins, state.totals.last_uses, state.totals.mailed_until;
-    5.. => state.privileges.since, state.privileges.current, state.privileges.ended;
-    5.. => state.campaigns.records, state.campaigns.statuses, state.campaigns.outreach;
-    5.. => state.annotations;
-    6.. => state.fingerprints.key, state.fingerprints.missing, state.fingerprints.former_tokens;
-    6.. => state.fingerprints.api_keys, state.fingerprints.replaced;
-    6.. => state.transactions.records, state.transactions.revision;
-    6.. => state.accesses.owners;
-    6.. => state.restrictions.users, state.restrictions.former_names;
-    6.. => state.restrictions.former_ends, state.unconfirmed;
+/// What a part must account for that came with the feature level `first`.
+const fn held<T: Stored>(first: u32, _: for<'a> fn(&'a State, &'a SideTables) -> &'a T) -> Holds {
+    if first < Format::V6.level() { NOTHING } else { T::HOLDS }
 }
 
-/// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
-const _: fn(State) = |state| {
-    let State {
-        time: _,
-        feature_level: _,
-        users: _,
-        devices: _,
-        barred_imports: _,
-        fingerprints: _,
-        restrictions: _,
-        unconfirmed: _,
-        clients: _,
-        clients_revision: _,
-        policies: _,
-        user_exemptions: _,
-        groups: _,
-        directories: _,
-        directories_revision: _,
-        dictionaries: _,
-        dictionaries_revision: _,
-        providers: _,
-        recordings: _,
-        backups: _,
-        settings: _,
-        setup: _,
-        answered_challenges: _,
-        open_challenges: _,
-        activations: _,
-        held_replies: _,
-        recent_logins: _,
-        browsers: _,
-        attempts: _,
-        events: _,
-        sent_alerts: _,
-        incidents: _,
-        transactions: _,
-        nodes: _,
-        data_keys: _,
-        https: _,
-        signing_keys: _,
-        entra_links: _,
-        former_names: _,
-        application_names: _,
-        stored_passcodes: _,
-        guesses: _,
-        denied_inputs: _,
-        requirements: _,
-        habits: _,
-        habits_since: _,
-        attestation_roots: _,
-        access_passes: _,
-        help_calls: _,
-        gateways: _,
-        leases: _,
-        unfinished: _,
-        sms_dedup: _,
-        spent_steps: _,
-        accepted_logins: _,
-        burst_answers: _,
-        redemptions: _,
-        revoked_before: _,
-        capabilities: _,
-        requests: _,
-        receipts: _,
-        roles: _,
-        administrators: _,
-        history: _,
-        audit_notices: _,
-        deleted: _,
-        totals: _,
-        privileges: _,
-        campaigns: _,
-        annotations: _,
-        accesses: _,
-        enrolments: _,
-        notices: _,
-        sources: _,
-        forwarded: _,
-        // Derived.
-        client_index: _,
-        user_names: _,
-        names: _,
-        respelled: _,
-        serials: _,
-        next_expiry: _,
-        // Never stored.
-        fork: _,
-    } = state;
-};
+parts! { |state, side|
+    1.. => time, feature_level, users, devices, clients, clients_revision, directories;
+    1.. => directories_revision, dictionaries, dictionaries_revision, providers, recordings;
+    1.. => settings, answered_challenges, open_challenges, activations, held_replies;
+    1.. => recent_logins, attempts, events, nodes, data_keys;
+    2.. => unfinished;
+    2.. in state.attempts => steps;
+    2..3 in side => valid_since;
+    2.. => sms_dedup, spent_steps, accepted_logins, capabilities;
+    2..3 in side => names;
+    2.. => requests, roles, administrators, history, accesses;
+    2..3 in side => explanations;
+    2.. in state.attempts => explanations;
+    2.. => enrolments, notices;
+    2..3 in side => app_tokens, replaces;
+    2.. => forwarded;
+    3.. in state.receipts => earlier, table;
+    3.. in state.activations => reminders;
+    3.. => setup;
+    3.. in state.history => salt_source, unsalted_until, unsealed_until;
+    3.. => https;
+    3.. in state.attempts => expired, awaited;
+    3.. => sent_alerts;
+    3.. in state.sources => records;
+    3.. in state.notices => next;
+    3.. => burst_answers, redemptions;
+    3.. in state.backups => schedule, nodes;
+    3.. => browsers, former_names, barred_imports;
+    3.. in state.accesses => at_clients;
+    3.. => signing_keys, entra_links;
+    3.. in state.leases => by_deputy, tokens, lapsed_until, lost_until, lost_ms;
+    4.. in state.application_names => pinned, reserved;
+    4.. => revoked_before, stored_passcodes;
+    4.. in state.groups => records;
+    4.. => policies, user_exemptions, guesses, habits, habits_since, attestation_roots;
+    4.. => access_passes, help_calls;
+    4.. in state.accesses.logouts => entered, pending;
+    5.. in state.accesses.logouts => evidence;
+    5.. => denied_inputs, requirements, incidents;
+    5.. in state.transactions => count, staged, bindings, first_cluster;
+    5.. in state.gateways.coverage => sightings, swept;
+    5.. in state.gateways.drills => records, trials, ignored;
+    5.. in state.gateways.sessions => table, opened, holds, recent;
+    5.. in state.history => audit_digest, sign_ins_from, measured, hold;
+    5.. => audit_notices;
+    5.. in state.deleted => users, devices;
+    5.. in state.totals => counted, counted_until, gaps, series, applications, counts, returns;
+    5.. in state.totals => coverage, last_sign_ins, last_uses, mailed_until;
+    5.. in state.privileges => since, current, ended;
+    5.. in state.campaigns => records, statuses, outreach;
+    5.. => annotations;
+    6.. in state.fingerprints => key where [secrets: "`UseKey` brings it along"], missing;
+    6.. in state.fingerprints => former_tokens, api_keys, replaced;
+    6.. in state.transactions => records, revision;
+    6.. in state.accesses => owners;
+    6.. in state.restrictions => users where [times: "administrators choose the dates"];
+    6.. in state.restrictions => former_names where [text];
+    6.. in state.restrictions => former_ends where [times: "administrators choose the dates"];
+    6.. => unconfirmed;
+
+    in_parts: receipts, sources, backups, leases, application_names, groups, transactions, gateways,
+        deleted, totals, privileges, campaigns, fingerprints, restrictions;
+    derived: client_index, user_names, names, respelled, serials, next_expiry;
+    never_stored: fork;
+}
 
 impl State {
     /// The state as bytes, in the format of its feature level.
@@ -299,6 +241,8 @@ macro_rules! tables {
         read($input:pat) => $read:expr,
     })*) => {$(
         impl $(<$($param: Stored + Clone + $bound),*>)? Stored for $type {
+            $(const HOLDS: Holds = $($param::HOLDS)|*;)?
+
             fn write(&self, $out: &mut Writer) {
                 let $table = self;
                 $write;
@@ -333,6 +277,8 @@ macro_rules! sequences {
 sequences!(AnsweredChallenges, OpenChallenges, Activations, Events, Redemptions, EntraLinks);
 
 impl<R: Expiring + Stored, I: Index<R>> Stored for ExpiringTable<R, I> {
+    const HOLDS: Holds = R::HOLDS;
+
     fn write(&self, out: &mut Writer) {
         out.length(self.count());
         for record in self.iter() {

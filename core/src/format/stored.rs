@@ -10,6 +10,7 @@ use smol_str::SmolStr;
 use super::Format;
 use super::bytes::{Malformed, Reader, Writer};
 use super::description::Description;
+use super::holds::{ANYTHING, Holds, NOTHING, SECRETS, TEXTS, TIMES};
 use crate::history::Digest;
 use crate::id::{
     AccessId, BrowserId, CampaignId, ChallengeId, ClientId, ClusterId, DeviceId, DirectoryId,
@@ -20,6 +21,7 @@ use crate::language::Language;
 use crate::recording::Recording;
 use crate::sealed::{KeyId, Sealed};
 use crate::sparse::{SharedDefault, Sparse};
+use crate::state::FeatureLevel;
 use crate::time::Timestamp;
 use crate::user::attribute::Attributes;
 use crate::user::device::PublicKey;
@@ -29,6 +31,9 @@ use crate::user::name::UserName;
 /// A type that has a layout. `layouts!` implements it for structs and enums.
 #[diagnostic::on_unimplemented(note = "declare the layout of `{Self}` in core/src/format/v6.rs")]
 pub(crate) trait Stored: Sized {
+    /// What a field of this type must account for; see [`super::holds`].
+    const HOLDS: Holds = ANYTHING;
+
     fn write(&self, out: &mut Writer);
 
     fn read(input: &mut Reader<'_>) -> Result<Self, Malformed>;
@@ -53,16 +58,19 @@ pub(crate) trait Stored: Sized {
     }
 }
 
-/// Implements [`Stored`] from three expressions: how to write, read and describe a value.
+/// Implements [`Stored`] from three expressions: how to write, read and describe a value. The
+/// type holds what its parameters hold, and what stands after `where`.
 macro_rules! stored {
     ($(
-        $(<$($param:ident),*>)? for $type:ty {
+        $(<$($param:ident),*>)? for $type:ty $(where $holds:ident)? {
             write($written:pat, $out:pat) => $write:expr,
             read($input:pat) => $read:expr,
             describe($described:pat, $format:pat) => $describe:expr,
         }
     )*) => {$(
         impl $(<$($param: Stored),*>)? Stored for $type {
+            const HOLDS: Holds = NOTHING $(| $holds)? $($(| $param::HOLDS)*)?;
+
             fn write(&self, $out: &mut Writer) {
                 let $written = self;
                 $write;
@@ -81,6 +89,8 @@ macro_rules! stored {
 }
 
 impl Stored for u8 {
+    const HOLDS: Holds = NOTHING;
+
     fn write(&self, out: &mut Writer) {
         out.byte(*self);
     }
@@ -108,6 +118,8 @@ impl Stored for u8 {
 }
 
 impl<const N: usize> Stored for [u8; N] {
+    const HOLDS: Holds = NOTHING;
+
     fn write(&self, out: &mut Writer) {
         out.bytes(self);
     }
@@ -147,12 +159,12 @@ stored! {
         read(input) => input.byte()?.try_into().map_err(|_| Malformed::Invalid("boolean")),
         describe(&is_so, _) => Description::Bool(is_so),
     }
-    for Arc<str> {
+    for Arc<str> where TEXTS {
         write(text, out) => u8::write_all(text.as_bytes(), out),
         read(input) => read_text(input),
         describe(text, _) => Description::text(text),
     }
-    for SmolStr {
+    for SmolStr where TEXTS {
         write(text, out) => u8::write_all(text.as_bytes(), out),
         read(input) => read_text(input),
         describe(text, _) => Description::text(text),
@@ -235,12 +247,17 @@ stored! {
         read(input) => T::read_shared(input),
         describe(all, format) => Description::list(all, format),
     }
-    for Attributes {
+    for Timestamp where TIMES {
+        write(Self(ms), out) => ms.write(out),
+        read(input) => input.read().map(Self),
+        describe(&time, _) => Description::Time(time),
+    }
+    for Attributes where TEXTS {
         write(Self(all), out) => all.write(out),
         read(input) => Self::new(input.read::<Vec<_>>()?).map_err(|_| Malformed::Invalid("attributes")),
         describe(all, _) => Description::text(all),
     }
-    for Sealed {
+    for Sealed where SECRETS {
         write(sealed, out) => {
             // Earlier releases cannot open a seal that has a fingerprint.
             if sealed.fingerprint().is_some() {
@@ -259,6 +276,8 @@ stored! {
 }
 
 impl<T: Stored + SharedDefault> Stored for Sparse<T> {
+    const HOLDS: Holds = T::HOLDS;
+
     fn write(&self, out: &mut Writer) {
         T::write(self, out);
     }
@@ -295,5 +314,5 @@ wrappers! {
     UserName(SmolStr) => Stored::describe,
     Recording(Arc<[u8]>) => |sound, _| Description::length(sound.len()),
     Language([u8; 2]) => |letters, _| Description::Language(Language(*letters)),
-    Timestamp(u64) => |ms, _| Description::Time(Timestamp(*ms)),
+    FeatureLevel(u32) => Stored::describe,
 }

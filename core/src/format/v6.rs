@@ -1,7 +1,8 @@
 //! Format 6. It is open until the next release, so new fields, variants and types go here.
 //!
 //! A field or variant of an earlier type goes into `additions!`, and a new type into `layouts!`. A new
-//! variant takes a free tag. [`super::layout`] explains both macros.
+//! variant takes a free tag. [`super::layout`] explains both macros, and [`super::holds`] what stands
+//! after `where`.
 
 use std::sync::Arc;
 
@@ -21,6 +22,7 @@ use crate::id::{AccessId, DeviceId, GroupId, ObjectId, SourceId, UserId};
 use crate::node::NodeId;
 use crate::persistent_map::OrdMap;
 use crate::sealed::Sealed;
+use crate::state::State;
 use crate::sync::{
     LinkCandidate, LinkDecision, Linking, PersonProblem, Presence, SourceLink, SourcePerson,
     SourceRecord,
@@ -49,24 +51,24 @@ additions! { V6:
     }
 
     enum PersonProblem {
-        300 => AwaitsConfirmation(Arc<str>),
+        300 => AwaitsConfirmation(Arc<str>) where [text],
     }
 
     struct SourcePerson {
-        password_changed: Option<Timestamp>,
+        password_changed: Option<Timestamp> where [times: "the directory's clock sets it"],
     }
 
     struct SourceLink {
-        held_groups: Arc<[Arc<str>]>,
-        recent_departures: Arc<[(GroupId, Timestamp)]>,
+        held_groups: Arc<[Arc<str>]> where [groups: State::follow_in_holds],
+        recent_departures: Arc<[(GroupId, Timestamp)]> where [times: SourceLink::corrected],
         stays_disabled: bool,
         needs_confirmation: bool,
-        password_changed: Option<Timestamp>,
+        password_changed: Option<Timestamp> where [times: "the directory's clock sets it"],
         is_password_renewed: bool,
     }
 
     struct SourceRecord {
-        candidates: OrdMap<UserId, Arc<LinkCandidate>>,
+        candidates: OrdMap<UserId, Arc<LinkCandidate>> where [text],
     }
 
     struct Change {
@@ -75,7 +77,7 @@ additions! { V6:
     }
 
     struct UserChange {
-        confirmed_group: Option<Arc<str>>,
+        confirmed_group: Option<Arc<str>> where [groups: "the state keeps only the group's id"],
     }
 
     struct User {
@@ -87,12 +89,12 @@ additions! { V6:
         321 => TokenKeyRevoked,
         322 => ApiKeyRevoked,
         323 => ClientSecretRevoked,
-        324 => ImportRestricted(Arc<str>),
+        324 => ImportRestricted(Arc<str>) where [text],
         380 => KeyHeld,
     }
 
     struct UseKey {
-        fingerprint_key: Option<Sealed>,
+        fingerprint_key: Option<Sealed> where [secrets: "the new key has sealed it"],
     }
 
     struct Transaction {
@@ -101,7 +103,7 @@ additions! { V6:
     }
 
     struct Activation {
-        requests: Option<InvitationRequests>,
+        requests: Option<InvitationRequests> where [times: State::correct_time],
     }
 
     struct LdapClient {
@@ -124,9 +126,9 @@ additions! { V6:
 layouts! { V6:
     struct LinkCandidate {
         key: ObjectId,
-        name: Arc<str>,
-        full_name: Arc<str>,
-        dn: Arc<str>,
+        name: Arc<str> where [text],
+        full_name: Arc<str> where [text],
+        dn: Arc<str> where [text],
         decision: Option<LinkDecision>,
     }
 
@@ -150,7 +152,7 @@ layouts! { V6:
     }
 
     struct NoteFingerprints {
-        items: Vec<FingerprintedSecret>,
+        items: Vec<FingerprintedSecret> where [secrets: "they are only compared"],
         completes: Option<u64>,
     }
 
@@ -160,7 +162,7 @@ layouts! { V6:
 
     struct FingerprintedSecret {
         secret: Secret,
-        seal: Sealed,
+        seal: Sealed where [secrets: "it is only compared"],
         fingerprint: SecretFingerprint,
     }
 
@@ -178,7 +180,7 @@ layouts! { V6:
     struct UserRestrictions {
         removed_from: Vec<GroupId>,
         added_to: Vec<GroupId>,
-        ends_by: Option<Timestamp>,
+        ends_by: Option<Timestamp> where [times: "an administrator chooses the date"],
         former_contacts: Vec<[u8; 16]>,
         last_phones: Vec<[u8; 16]>,
     }
@@ -198,7 +200,7 @@ layouts! { V6:
 
     struct InvitationRequests {
         seed: [u8; 16],
-        latest: Timestamp,
+        latest: Timestamp where [times: State::correct_time],
         count: u32,
     }
 

@@ -54,7 +54,7 @@ impl Apply for EnableFeature {
             state.begin_key_owners();
         }
         // Levels only rise: entries of a level may be in the log already.
-        state.feature_level = state.feature_level.max(self.level);
+        state.feature_level.0 = state.feature_level.0.max(self.level);
         if new.keeps_history && !old.keeps_history {
             state.record_earlier_attempts();
         }

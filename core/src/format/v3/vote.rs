@@ -3,11 +3,14 @@
 use crate::format::Format;
 use crate::format::bytes::{Malformed, Reader, Writer};
 use crate::format::description::Description;
+use crate::format::holds::{Holds, NOTHING};
 use crate::format::stored::Stored;
 use crate::node::VotePolicy;
 
 /// The two released values keep the bytes and the words of a boolean.
 impl Stored for VotePolicy {
+    const HOLDS: Holds = NOTHING;
+
     fn write(&self, out: &mut Writer) {
         match self {
             Self::Never => out.byte(0),

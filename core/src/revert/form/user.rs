@@ -20,7 +20,7 @@ use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::name::UserName;
 use crate::user::name_index::FullName;
-use crate::user::{Block, Method, Profile};
+use crate::user::{Block, Method, Profile, User};
 use crate::web::EntraAccount;
 
 /// The fields that a review looks at.
@@ -68,21 +68,42 @@ pub(in crate::revert) struct UserForm {
 impl UserForm {
     pub(super) fn of(state: &State, id: UserId) -> Option<Self> {
         let user = state.user(id)?;
+        let User {
+            name,
+            profile,
+            enabled,
+            method,
+            password,
+            pin,
+            devices,
+            // The form reads these through accessors.
+            names: _,
+            block: _,
+            bypass: _,
+            // No revert changes these.
+            has_enrolled: _,
+            has_unvouched_mail: _,
+            was_leaver: _,
+            password_lockout: _,
+            passcode_lockout: _,
+            created: _,
+            link: _,
+        } = &**user;
         let now = state.time;
-        let groups = groups_by_id(state, &user.profile.groups);
+        let groups = groups_by_id(state, &profile.groups);
         let exemptions = state.exemptions_of(id).filter(|(_, exemption)| exemption.lasts(now));
         Some(Self {
             id,
-            name: user.name.clone(),
+            name: name.clone(),
             application_name: state.application_name(id),
             aliases: user.aliases().cloned().collect(),
-            profile: Profile { groups, ..Profile::clone(&user.profile) },
-            enabled: user.enabled,
-            method: user.method,
+            profile: Profile { groups, ..Profile::clone(profile) },
+            enabled: *enabled,
+            method: *method,
             block: user.block_at(now).cloned(),
-            password: user.password.as_ref().map(|password| password.revision),
-            pin: user.pin.as_ref().map(|pin| pin.revision),
-            devices: user.devices.iter().copied().collect(),
+            password: password.as_ref().map(|password| password.revision),
+            pin: pin.as_ref().map(|pin| pin.revision),
+            devices: devices.iter().copied().collect(),
             grants: grants_by_id(state, state.grants(id)),
             exemptions: exemptions.map(|(scope, exemption)| (scope, exemption.clone())).collect(),
             entra_accounts: state.entra_links.of(id).map(|link| link.account.clone()).collect(),
