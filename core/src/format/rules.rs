@@ -23,7 +23,7 @@ macro_rules! rules {
             /// The rules of a feature level.
             #[inline]
             pub const fn at(level: u32) -> Self {
-                Self { $($($rule: level >= Format::$since.level(),)*)* }
+                Self { $($($rule: level >= const { Format::$since.level() },)*)* }
             }
         }
     };
