@@ -116,9 +116,9 @@ impl<R: Expiring, I: Index<R>> ExpiringTable<R, I> {
         self.remove_all(gone.map(R::key).collect());
     }
 
-    /// Puts what `change` makes of each record in its place. `None` removes the record.
-    pub(crate) fn rewrite(&mut self, change: impl Fn(&R) -> Option<R>) {
-        *self = self.iter().filter_map(change).collect();
+    /// Puts what `change` makes of each record in its place.
+    pub(crate) fn rewrite(&mut self, change: impl Fn(&R) -> R) {
+        *self = self.iter().map(change).collect();
     }
 
     /// Drops the earliest record for as long as `must_go` says so of the table and that record's time.
@@ -228,8 +228,8 @@ mod tests {
         ]
     }
 
-    fn moved(ticket: &Ticket, earlier_by: u64) -> Option<Ticket> {
-        Some(Ticket { until: ticket.until.checked_sub(earlier_by)?, ..*ticket })
+    fn moved(ticket: &Ticket, earlier_by: u64) -> Ticket {
+        Ticket { until: ticket.until.saturating_sub(earlier_by), ..*ticket }
     }
 
     fn apply(table: &mut Tickets, step: Step) {
@@ -258,7 +258,7 @@ mod tests {
             }
             Step::Shrink { capacity } => model.truncate(capacity),
             Step::Rewrite { earlier_by } => {
-                *model = model.iter().filter_map(|ticket| moved(ticket, earlier_by)).collect();
+                *model = model.iter().map(|ticket| moved(ticket, earlier_by)).collect();
             }
         }
         model.sort_by_key(|ticket| std::cmp::Reverse((ticket.until, ticket.id)));

@@ -167,9 +167,9 @@ impl State {
     fn correct_sign_ins(&mut self, shift: Shift) {
         self.attempts.correct_time(shift);
         self.browsers.correct_time(shift);
-        self.sms_dedup.0.rewrite(|seen| Some(SeenSms { at: shift.moment(seen.at), ..*seen }));
+        self.sms_dedup.0.rewrite(|seen| SeenSms { at: shift.moment(seen.at), ..*seen });
         self.accepted_logins
-            .rewrite(|login| Some(AcceptedLogin { since: shift.moment(login.since), ..*login }));
+            .rewrite(|login| AcceptedLogin { since: shift.moment(login.since), ..*login });
         // Keeps the answers to challenges that could still be shown again.
         let answered = self.answered_challenges.iter().filter(|one| !shift.outlives(one.expires));
         self.answered_challenges = AnsweredChallenges::from_records(answered.collect());

@@ -144,7 +144,7 @@ impl Receipts {
     pub(crate) fn correct_time(&mut self, shift: Shift) {
         self.table.rewrite(|receipt| {
             let until = shift.end(receipt.until.minus_ms(REPETITION_MS), receipt.until);
-            Some(Arc::new(Receipt { until, ..Receipt::clone(receipt) }))
+            Arc::new(Receipt { until, ..Receipt::clone(receipt) })
         });
     }
 }

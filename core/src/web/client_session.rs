@@ -160,11 +160,7 @@ impl ClientSessions {
                 None => one.tokens.access_until,
             };
             let tokens = Tokens { access_until, ..one.tokens };
-            Some(Arc::new(ClientSession {
-                tokens,
-                repeatable_until: None,
-                ..ClientSession::clone(one)
-            }))
+            Arc::new(ClientSession { tokens, repeatable_until: None, ..ClientSession::clone(one) })
         });
     }
 }

@@ -119,7 +119,7 @@ impl RememberedBrowsers {
         self.retain(|browser| !shift.is_ahead(browser.since));
         self.rewrite(|browser| {
             let used = browser.used.map(|used| shift.moment(used));
-            Some(Arc::new(RememberedBrowser { used, ..RememberedBrowser::clone(browser) }))
+            Arc::new(RememberedBrowser { used, ..RememberedBrowser::clone(browser) })
         });
     }
 }
