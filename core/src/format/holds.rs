@@ -80,6 +80,7 @@ macro_rules! declare_holds {
     };
 }
 
+/// Expands to `$checks` if the fields that `$format` gives `$name` must answer.
 macro_rules! if_asked {
     // These formats were released before fields had to say anything.
     (V1 $name:ident $checks:tt) => {};
@@ -109,6 +110,7 @@ macro_rules! check_field {
     };
 }
 
+/// What an answer covers.
 macro_rules! answer {
     (times: $handler:expr) => {
         TIMES
@@ -124,6 +126,7 @@ macro_rules! answer {
     };
 }
 
+/// The compile error for a missing answer.
 macro_rules! ask {
     ($field:ident, $what:literal, $answer:literal) => {
         concat!(

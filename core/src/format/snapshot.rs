@@ -72,8 +72,10 @@ macro_rules! parts {
 
         #[allow(unused_variables, reason = "a part is in the state or in the side tables")]
         const _: fn(State) = |state| {
-            // A new field of the state goes into `parts!`.
-            let State { $($($($field: _,)+)?)* $($($other: _,)+)* } = state;
+            let _ = State { // A new field goes into `parts!`, below.
+                $($($($field: state.$field,)+)?)*
+                $($($other: state.$other,)+)*
+            };
             $(
                 $($(check_field!($field, held($first, |$state, $side| &$state.$field), $($answers)?);)+)?
                 $($(check_field!($part, held($first, |$state, $side| &$table.$part), $($part_answers)?);)+)?
@@ -147,6 +149,7 @@ parts! { |state, side|
     6.. in state.restrictions => former_ends where [times: "administrators choose the dates"];
     6.. => unconfirmed;
 
+    // The fields that no row above stores as a whole.
     in_parts: receipts, sources, backups, leases, application_names, groups, transactions, gateways,
         deleted, totals, privileges, campaigns, fingerprints, restrictions;
     derived: client_index, user_names, names, respelled, serials, next_expiry;
