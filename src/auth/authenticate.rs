@@ -19,10 +19,10 @@ use watchword_core::user::name::UserName;
 use watchword_core::{Applied, Command};
 use watchword_directory::DirectoryError;
 
-use crate::challenge::ChallengeToken;
 use crate::examine::Examination;
 use crate::factor::credential_split;
 use crate::gateway::with_proven_names;
+use crate::reply::challenge::ChallengeToken;
 use crate::request::Observed;
 use crate::{Credential, Error, Grant, Logins, Outcome, RecentError, RelayedReply, Request};
 

@@ -4,38 +4,21 @@
 //! the state, which may be old. It proposes its finding as one log entry. A user gets in only when
 //! that entry has been applied.
 
-mod account_lookup;
-mod accounting;
-mod activity;
 mod alone;
 mod api_login;
 mod authenticate;
 mod backends;
 mod bind;
-mod browser_proofs;
-mod capabilities;
-mod challenge;
+mod decider;
 mod examine;
 mod factor;
 mod gateway;
-mod handshake;
-mod incomplete;
-mod letters;
 mod limit;
-mod login_context;
-mod login_handle;
-pub mod metrics;
-mod newcomer;
+mod observe;
 mod out_of_band;
-mod peer_request;
-mod prompt;
-mod recent_errors;
-mod reply_attributes;
+mod reply;
 mod request;
-mod request_log;
 mod retry;
-mod secret_use;
-mod speed;
 mod transaction;
 pub mod web;
 
@@ -49,34 +32,34 @@ use watchword_core::state::State;
 use watchword_core::{Applied, Command};
 use watchword_keys::Keyring;
 
-use crate::alone::{Decider, DeputyParts};
+use crate::alone::DeputyParts;
 use crate::bind::BindMemory;
+use crate::decider::Decider;
+use crate::examine::newcomer::Newcomers;
 use crate::limit::failed_names::FailedNames;
 use crate::limit::refusal_batch::RefusalBatch;
 use crate::limit::user_lock::UserLocks;
 use crate::limit::write_rate::WriteLimits;
-use crate::metrics::LoginCounters;
-use crate::newcomer::Newcomers;
+use crate::observe::metrics::LoginCounters;
+use crate::observe::speed::Speedometer;
 use crate::out_of_band::call::Calls;
 use crate::out_of_band::sms_reply::SeenReplies;
 use crate::out_of_band::waiting::WaitingRequests;
 use crate::out_of_band::waiting_phones::WaitingPhones;
 use crate::retry::failure_cache::FailureCache;
-use crate::speed::Speedometer;
 
-pub use account_lookup::look_up_accounts;
-pub use accounting::AccountingResult;
 pub use alone::{
     AlonePeriod, DeputyStatus, JournalFile, JournalStorage, MemoryJournal, StoredLease,
 };
 pub use api_login::PasswordPrompt;
 pub use api_login::{ApiLogin, LoginInput, LoginStatus, OpenLogin, UserAction, UserAnswer};
 pub use api_login::{FirstQuestion, PasskeyStart};
-pub use api_login::{PageAction, PageRequest, PageStatus, Requirement, Ticket, Way};
+pub use api_login::{PageAction, PageRequest, PageStatus, Requirement, Way};
 pub use backends::Backends;
 pub use bind::{BindOutcome, BindRequest, Bound, own_directory};
-pub use browser_proofs::{BrowserProofs, FirstPasskey};
-pub use factor::app_token::app_key_text;
+pub use decider::peer_request::PeerRequest;
+pub use examine::account_lookup::look_up_accounts;
+pub use examine::newcomer::FetchUser;
 pub use factor::passcode::generator;
 pub use factor::passkey::{PasskeyAnswer, PasskeyError, PasskeyQuestion, new_passkey};
 pub use factor::passkey_site::{PagePorts, PasskeySite};
@@ -85,28 +68,31 @@ pub use factor::password::{
 };
 pub use factor::password_strength::PasswordOwner;
 pub use factor::pin::PinError;
+pub use gateway::clients::AccountingResult;
 pub use gateway::{
     AccountingQueue, DrillWatch, FirstRequest, GatewayMonitor, LatestRequests, QueueFull,
     ReceivedReport,
 };
-pub use handshake::{FailedHandshake, HandshakeLog};
-pub use letters::{fraud_letter, refusal_letter};
 pub use limit::admission::Admission;
-pub use newcomer::FetchUser;
+pub use observe::handshake::{FailedHandshake, HandshakeLog};
+pub use observe::metrics;
+pub use observe::recent_errors::{RECENT, RecentError, RecentErrors};
+pub use observe::request_log::{RequestLog, RequestNote, RequestStage};
+pub use observe::secret_use::{SecretAge, SecretUse, SecretUses};
+pub use observe::speed::NodeSpeed;
 pub use out_of_band::app::{APP_PAGE, code_digest, in_groups, new_activation};
 pub use out_of_band::app::{
     AppAnswer, AppError, EnrolledApp, answer_text, question_text, removal_text, subscription_text,
     test_push_text,
 };
 pub use out_of_band::app_question::{ApprovalRequest, StandardQuestion, help_desk_question};
+pub use out_of_band::app_token::app_key_text;
+pub use out_of_band::letters::{fraud_letter, refusal_letter};
 pub use out_of_band::provider_callback::ProviderCallback;
 pub use out_of_band::voice_webhook::test_call_url;
-pub use peer_request::PeerRequest;
-pub use recent_errors::{RECENT, RecentError, RecentErrors};
+pub use reply::ticket::Ticket;
+pub use request::browser_proofs::{BrowserProofs, FirstPasskey};
 pub use request::{Credential, Error, Grant, Outcome, Request, Requester, Session, Trace};
-pub use request_log::{RequestLog, RequestNote, RequestStage};
-pub use secret_use::{SecretAge, SecretUse, SecretUses};
-pub use speed::NodeSpeed;
 pub use transaction::{Check, CheckOutcome, TransactionStatus, TransactionStep};
 pub use watchword_delivery::{Subscription, SubscriptionKeys};
 pub use watchword_directory::{
@@ -141,14 +127,14 @@ pub struct LoginParts {
     waiting: Arc<WaitingRequests>,
     waiting_phones: Arc<WaitingPhones>,
     refusals: RefusalBatch,
-    incomplete: incomplete::IncompleteLogins,
+    incomplete: observe::incomplete::IncompleteLogins,
     failure_cache: FailureCache,
     whole_passwords: examine::password_reading::WholePasswords,
     seen_replies: SeenReplies,
     write_limits: Arc<WriteLimits>,
     failed_names: Arc<FailedNames>,
     newcomers: Newcomers,
-    pending_activity: activity::PendingActivity,
+    pending_activity: observe::activity::PendingActivity,
     binds: Arc<BindMemory>,
     calls: Arc<Calls>,
     counters: LoginCounters,
@@ -190,7 +176,7 @@ impl LoginParts {
             waiting: Arc::default(),
             waiting_phones: Arc::default(),
             refusals: RefusalBatch::default(),
-            incomplete: incomplete::IncompleteLogins::default(),
+            incomplete: observe::incomplete::IncompleteLogins::default(),
             failure_cache: FailureCache::default(),
             whole_passwords: Default::default(),
             seen_replies: SeenReplies::default(),

@@ -19,7 +19,7 @@ const GROUP_MAX: usize = 512;
 type Answer = oneshot::Sender<Result<Applied, ProposeError>>;
 
 /// The fork, as logins see it.
-pub(super) struct Fork {
+pub(crate) struct Fork {
     shown: RwLock<State>,
     changes: watch::Receiver<u64>,
     queue: mpsc::Sender<Proposal>,
@@ -43,25 +43,25 @@ pub(super) struct ForkWriter {
 }
 
 impl Fork {
-    pub(super) fn look<T>(&self, look: impl FnOnce(&State) -> T) -> T {
+    pub(crate) fn look<T>(&self, look: impl FnOnce(&State) -> T) -> T {
         look(&self.shown.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    pub(super) fn changes(&self) -> watch::Receiver<u64> {
+    pub(crate) fn changes(&self) -> watch::Receiver<u64> {
         let mut changes = self.changes.clone();
         changes.mark_unchanged();
         changes
     }
 
     /// Why it can decide nothing now.
-    pub(super) fn obstacle(&self) -> Option<String> {
+    pub(crate) fn obstacle(&self) -> Option<String> {
         match self.queue.is_closed() {
             true => Some("the site is no longer in offline mode".to_owned()),
             false => self.lock_obstacle().clone(),
         }
     }
 
-    pub(super) async fn propose(&self, command: Command) -> Result<Applied, ProposeError> {
+    pub(crate) async fn propose(&self, command: Command) -> Result<Applied, ProposeError> {
         if !command.works_alone() {
             let reason = "the site is in offline mode and cannot make changes".to_owned();
             return Err(ProposeError::Unfit { reason });

@@ -5,9 +5,8 @@
 //! side is ever proposed on the other.
 
 mod contact;
-mod decider;
 mod deputy;
-mod fork;
+pub(crate) mod fork;
 mod journal;
 mod journal_file;
 mod lease_file;
@@ -26,7 +25,6 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;
 
-pub(crate) use decider::Decider;
 pub use journal_file::{JournalFile, JournalStorage, MemoryJournal, StoredLease};
 
 use crate::{Error, Logins, Request};

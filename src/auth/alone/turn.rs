@@ -11,9 +11,9 @@ use watchword_core::settings::Settings;
 use watchword_core::state::State;
 
 use super::notes::NoteAnswer;
-use crate::challenge::{Expected, PendingLogin, PromptKind, new_challenge};
 use crate::examine::Examination;
-use crate::prompt::{passcode_prompt, prompt};
+use crate::reply::challenge::{Expected, PendingLogin, PromptKind, new_challenge};
+use crate::reply::prompt::{passcode_prompt, prompt};
 use crate::{Error, Logins, Request};
 
 impl Logins {

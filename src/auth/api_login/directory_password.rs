@@ -15,11 +15,12 @@ use watchword_directory::{Answer, EntryRef, NewPasswordError, PasswordReplacemen
 use watchword_keys::Owner;
 use zeroize::Zeroizing;
 
-use crate::api_login::{ApiLogin, Ticket};
-use crate::challenge::Expected;
+use crate::api_login::ApiLogin;
+use crate::api_login::login_handle::LoginHandle;
 use crate::examine::linked_user::{Asking, name_at};
 use crate::factor::new_password::check_form;
-use crate::login_handle::LoginHandle;
+use crate::reply::challenge::Expected;
+use crate::reply::ticket::Ticket;
 use crate::{Error, Logins, Request};
 
 /// A password that a directory has found right, but expired.

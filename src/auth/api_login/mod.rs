@@ -8,6 +8,7 @@
 //! approved in the app only, which shows what the program says about it.
 
 mod directory_password;
+pub(crate) mod login_handle;
 mod own_password;
 mod page;
 mod passkey_first;
@@ -28,13 +29,13 @@ use watchword_core::state::State;
 use watchword_core::{Applied, Command};
 use zeroize::Zeroizing;
 
-pub use crate::api_login::page::{PageAction, PageRequest, PageStatus, Requirement, Ticket, Way};
+use crate::api_login::login_handle::LoginHandle;
+pub use crate::api_login::page::{PageAction, PageRequest, PageStatus, Requirement, Way};
 pub use crate::api_login::passkey_first::{FirstQuestion, PasskeyStart};
 pub use crate::api_login::password_renewal::PasswordPrompt;
 use crate::api_login::request::credential;
 use crate::api_login::status::status_of;
 pub use crate::api_login::status::{LoginStatus, OpenLogin, UserAction};
-use crate::login_handle::LoginHandle;
 use crate::{BrowserProofs, Credential, Error, Logins, PasskeyAnswer, Request};
 
 /// A login that a program asks for, or an event.

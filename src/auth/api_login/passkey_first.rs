@@ -17,8 +17,8 @@ use watchword_core::time::Timestamp;
 use watchword_core::user::device::Passkey;
 
 use crate::api_login::{ApiLogin, LoginInput, LoginStatus};
-use crate::challenge::client_of;
 use crate::factor::passkey::{self, Assertion};
+use crate::reply::challenge::client_of;
 use crate::{BrowserProofs, Error, FirstPasskey, Logins, PasskeyQuestion};
 
 /// What a sign-in page needs to offer passkeys.

@@ -23,8 +23,8 @@ use zeroize::Zeroizing;
 
 use crate::api_login::ApiLogin;
 use crate::api_login::directory_password::ExpiredPassword;
-use crate::login_context::recent_decision;
-use crate::metrics::count_password_change;
+use crate::observe::metrics::count_password_change;
+use crate::request::login_context::recent_decision;
 use crate::{Credential, Error, Logins, Request};
 
 /// How long a change waits for the other requests of its user.

@@ -11,10 +11,10 @@ use watchword_core::login::challenge::open_challenge::OpenChallenge;
 use watchword_core::mutant::Mutant;
 use zeroize::Zeroizing;
 
+use crate::api_login::login_handle::DirectoryPrompt;
 use crate::api_login::status::decision_of;
 use crate::api_login::{ApiLogin, LoginInput};
-use crate::challenge::{ChallengeToken, Expected, PendingLogin, PromptKind, client_of};
-use crate::login_handle::DirectoryPrompt;
+use crate::reply::challenge::{ChallengeToken, Expected, PendingLogin, PromptKind, client_of};
 use crate::{Credential, Error, Logins, Outcome, Request, Requester};
 
 impl Logins {
@@ -106,7 +106,7 @@ impl Logins {
         self.seal_with_address(&token, client_of(claim.asker), address).map(Some)
     }
 
-    pub(super) fn pending(&self, asker: Asker, token: &[u8]) -> Option<PendingLogin> {
+    pub(crate) fn pending(&self, asker: Asker, token: &[u8]) -> Option<PendingLogin> {
         match ChallengeToken::open(&self.keys, client_of(asker), token)? {
             ChallengeToken::Pending(login) | ChallengeToken::Alias { login, .. } => Some(login),
             ChallengeToken::Directory(_) => None,

@@ -11,9 +11,9 @@ use watchword_core::time::Timestamp;
 use zeroize::Zeroizing;
 
 use crate::api_login::ApiLogin;
-use crate::challenge::{ChallengeToken, Expected, PromptKind, client_of};
-use crate::login_handle::{DirectoryPrompt, LoginHandle};
+use crate::api_login::login_handle::{DirectoryPrompt, LoginHandle};
 use crate::out_of_band::PromptedLogin;
+use crate::reply::challenge::{ChallengeToken, Expected, PromptKind, client_of};
 use crate::{Credential, Error, Logins, Outcome, PasskeyQuestion};
 
 /// The status of a login.

@@ -8,7 +8,7 @@ use watchword_core::login::access::{Origin, Situation};
 use watchword_core::login::attempt::Asker;
 use watchword_core::user::device::{Contact, Device};
 
-use crate::challenge::{Expected, PendingLogin};
+use crate::reply::challenge::{Expected, PendingLogin};
 use crate::{Error, Logins, PasskeyQuestion};
 
 impl Logins {

@@ -26,7 +26,7 @@ use zeroize::Zeroizing;
 use super::bound::BindBasis;
 use super::{BindContext, BindOutcome, Bound, own_directory};
 use crate::factor::credential_split::password_forms;
-use crate::metrics::LOOKUP_BINDS;
+use crate::observe::metrics::LOOKUP_BINDS;
 use crate::{Error, Logins, Request};
 
 /// After this many wrong passwords, the binds of an account take turns.

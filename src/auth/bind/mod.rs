@@ -13,7 +13,6 @@ mod bound;
 mod enrolment_mail;
 mod lookup;
 pub mod own_directory;
-pub(crate) mod person;
 mod refusal;
 pub(crate) mod state;
 
@@ -37,9 +36,9 @@ use self::bound::BindBasis;
 pub use self::bound::Bound;
 use self::enrolment_mail::EnrolmentMails;
 use self::lookup::LookupGuesses;
-use self::person::Identity;
 use self::refusal::RefusalForms;
 use self::state::{BindState, DirectoryBind, Subject};
+use crate::examine::bind_person::Identity;
 use crate::{Credential, Error, Logins, Outcome, Request, Requester, Trace};
 
 const SUCCESS: u32 = 0;

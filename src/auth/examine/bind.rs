@@ -7,13 +7,13 @@ use watchword_core::id::UserId;
 use watchword_core::login::attempt::Reason;
 use watchword_directory::Answer;
 
-use crate::bind::person::Identity;
 use crate::bind::state::{DirectoryBind, Subject};
 use crate::examine::Examination;
+use crate::examine::bind_person::Identity;
 use crate::examine::password_reading::PasswordReadings;
 use crate::examine::refusal::failed;
 use crate::examine::unknown_user::proven;
-use crate::login_context::LoginContext;
+use crate::request::login_context::LoginContext;
 use crate::{Credential, Error, Logins, Request};
 
 impl Logins {

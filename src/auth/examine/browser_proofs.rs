@@ -11,7 +11,7 @@ use watchword_directory::{AccountQuestion, AccountStatus};
 use crate::examine::Examination;
 use crate::examine::linked_user::{Asking, name_at};
 use crate::factor::passkey::Assertion;
-use crate::login_context::LoginContext;
+use crate::request::login_context::LoginContext;
 use crate::{Error, FirstPasskey, Logins};
 
 impl Logins {

@@ -8,12 +8,14 @@ use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use zeroize::Zeroizing;
 
-use crate::challenge::{ChallengeToken, Expected, PendingLogin, PromptKind, challenged_client};
 use crate::examine::Examination;
 use crate::examine::refusal::failed;
 use crate::factor::passkey::Assertion;
 use crate::factor::{credential_split, passkey};
-use crate::login_context::LoginContext;
+use crate::reply::challenge::{
+    ChallengeToken, Expected, PendingLogin, PromptKind, challenged_client,
+};
+use crate::request::login_context::LoginContext;
 use crate::{Credential, Error, Logins, PasskeyAnswer};
 
 impl Logins {

@@ -9,8 +9,8 @@ use watchword_core::login::lockout::PasswordMark;
 use watchword_core::login::lockout::admission::Entrance;
 use watchword_core::user::recovery::AccessPass;
 
-use crate::challenge::{ChallengeToken, challenged_client};
-use crate::login_context::LoginContext;
+use crate::reply::challenge::{ChallengeToken, challenged_client};
+use crate::request::login_context::LoginContext;
 use crate::{Credential, Error, Logins};
 
 impl Logins {

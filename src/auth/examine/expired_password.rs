@@ -11,7 +11,7 @@ use watchword_core::id::DirectoryId;
 use watchword_core::login::attempt::Reason;
 use watchword_directory::{Answer, Reply, changes_passwords};
 
-use crate::login_context::LoginContext;
+use crate::request::login_context::LoginContext;
 use crate::{Logins, Request};
 
 impl Logins {

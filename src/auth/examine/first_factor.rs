@@ -15,14 +15,14 @@ use watchword_core::user::name::UserName;
 use watchword_directory::{Answer, Continuation, Question, RelayedReply, Reply};
 use watchword_keys::Owner;
 
-use crate::challenge::DirectoryToken;
 use crate::examine::Examination;
 use crate::examine::linked_user::{Asking, has_whole_name, name_at};
 use crate::examine::password_change;
 use crate::examine::password_reading::PasswordReadings;
 use crate::examine::refusal::failed;
 use crate::factor::credential_split::{CredentialSplit, password_forms, splits};
-use crate::login_context::LoginContext;
+use crate::reply::challenge::DirectoryToken;
+use crate::request::login_context::LoginContext;
 use crate::{Credential, Error, Logins};
 
 impl Logins {

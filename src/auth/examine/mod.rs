@@ -3,19 +3,25 @@
 //! This file chooses the next step. The login of a known user goes through [`first_factor`] to
 //! [`second_factor`], or continues in [`challenge_answer`]. Other names go to [`unknown_user`].
 
+pub(crate) mod account_lookup;
 mod bind;
+pub(crate) mod bind_person;
 mod browser_proofs;
 mod challenge_answer;
+pub(crate) mod directory_answers;
 mod entrance;
 mod expired_password;
 mod first_factor;
 pub(crate) mod linked_user;
+mod mschap;
+pub(crate) mod newcomer;
 pub(crate) mod old_server;
 mod optional_code;
 mod password_change;
 pub(crate) mod password_reading;
 mod refusal;
 mod second_factor;
+pub(crate) mod security_question;
 mod synced_passkey;
 mod unknown_user;
 
@@ -29,12 +35,12 @@ use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::user::name::UserName;
 use watchword_directory::RelayedReply;
 
-use crate::challenge::{DirectoryToken, PendingLogin};
 use crate::examine::refusal::failed;
 use crate::factor::credential_split;
-use crate::login_context::{UserLookup, client_proof};
 use crate::out_of_band::OutOfBandLogin;
+use crate::reply::challenge::{DirectoryToken, PendingLogin};
 use crate::request::Observed;
+use crate::request::login_context::{UserLookup, client_proof};
 use crate::retry::pending_login;
 use crate::{Credential, Error, Logins, Outcome, Request};
 

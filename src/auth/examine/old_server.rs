@@ -19,7 +19,7 @@ use crate::examine::Examination;
 use crate::examine::first_factor::{directory_challenge, names_match};
 use crate::examine::refusal::failed;
 use crate::examine::unknown_user::proven;
-use crate::login_context::{LoginContext, client_proof};
+use crate::request::login_context::{LoginContext, client_proof};
 use crate::{Credential, Error, Logins, Request};
 
 /// The old server, if `request` goes there.

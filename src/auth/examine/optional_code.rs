@@ -9,9 +9,9 @@ use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::time::Timestamp;
 
-use crate::challenge::PromptKind;
 use crate::factor::passcode::{PasscodeMatch, TypedPin};
-use crate::login_context::LoginContext;
+use crate::reply::challenge::PromptKind;
+use crate::request::login_context::LoginContext;
 use crate::{Error, Logins};
 
 /// What the typed text has turned out to be.

@@ -6,7 +6,7 @@ use watchword_core::directory::{Directory, DirectoryKind};
 use watchword_core::login::attempt::{Reason, Verdict};
 use watchword_core::state::State;
 
-use crate::login_context::LoginContext;
+use crate::request::login_context::LoginContext;
 
 /// How long a user may take to choose a new password.
 const CHOICE_MS: u64 = 15 * 60_000;

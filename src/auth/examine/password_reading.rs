@@ -19,7 +19,7 @@ use zeroize::Zeroizing;
 
 use crate::factor::credential_split::{self, CredentialSplit, splits};
 use crate::factor::passcode::PasscodeMatch;
-use crate::login_context::LoginContext;
+use crate::request::login_context::LoginContext;
 use crate::{Error, Logins};
 
 /// How many users a node remembers in [`WholePasswords`].

@@ -11,10 +11,10 @@ use watchword_core::login::challenge::ChallengeRef;
 use zeroize::Zeroizing;
 
 use crate::examine::Examination;
+use crate::examine::mschap::compare_dummy_response;
 use crate::factor::credential_split;
 use crate::factor::credential_split::{AppendedPasscode, password_forms, splits};
-use crate::factor::mschap::compare_dummy_response;
-use crate::login_context::LoginContext;
+use crate::request::login_context::LoginContext;
 use crate::{Credential, Error, Logins, Request};
 
 impl Logins {

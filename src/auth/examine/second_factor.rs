@@ -6,17 +6,17 @@ use watchword_core::login::access::{Access, Waiver};
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
 
-use crate::challenge::{Expected, PendingLogin, PromptKind, new_challenge};
 use crate::examine::Examination;
 use crate::examine::optional_code::OptionalCode;
 use crate::factor::credential_split;
 use crate::factor::credential_split::MethodChoice;
 use crate::factor::method_order::Channel;
 use crate::factor::passcode::{PasscodeMatch, TypedPin};
-use crate::login_context::LoginContext;
 use crate::out_of_band::OutOfBandLogin;
 use crate::out_of_band::app::code_digest;
-use crate::prompt::{no_passkey_prompt, passcode_prompt};
+use crate::reply::challenge::{Expected, PendingLogin, PromptKind, new_challenge};
+use crate::reply::prompt::{no_passkey_prompt, passcode_prompt};
+use crate::request::login_context::LoginContext;
 use crate::{Error, Logins};
 
 impl Logins {

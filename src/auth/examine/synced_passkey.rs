@@ -8,7 +8,7 @@ use watchword_core::id::DeviceId;
 use watchword_core::login::attempt::Reason;
 use watchword_core::user::strength::PasskeyGrade;
 
-use crate::login_context::LoginContext;
+use crate::request::login_context::LoginContext;
 use crate::{Error, Logins};
 
 impl Logins {

@@ -14,13 +14,13 @@ use watchword_core::state::State;
 use watchword_core::user::name::{NameError, UserName};
 use watchword_directory::{Answer, Question, Reply};
 
-use crate::challenge::{ChallengeToken, DirectoryToken, challenged_client, name_digest};
 use crate::examine::Examination;
 use crate::examine::bind::examine_unknown_bind;
 use crate::examine::first_factor::{directory_challenge, names_match};
 use crate::examine::refusal::failed;
 use crate::factor::credential_split;
-use crate::login_context::{client_proof, directories};
+use crate::reply::challenge::{ChallengeToken, DirectoryToken, challenged_client, name_digest};
+use crate::request::login_context::{client_proof, directories};
 use crate::{Credential, Error, Logins, Request};
 
 impl Logins {

@@ -13,7 +13,7 @@ use watchword_core::user::device::{Device, Kind, Oath};
 use watchword_keys::Keyring;
 
 use super::passcode::{PasscodeMatch, TypedPin, generator, lengths, match_devices};
-use crate::login_context::LoginContext;
+use crate::request::login_context::LoginContext;
 use crate::retry::session_retry::repeated_passcode;
 use crate::{Error, Logins};
 

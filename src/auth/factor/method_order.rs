@@ -10,7 +10,7 @@ use watchword_core::provider::Medium;
 use watchword_core::user::Method;
 use watchword_core::user::device::{Contact, Device};
 
-use crate::login_context::LoginContext;
+use crate::request::login_context::LoginContext;
 
 /// How a user who has typed no passcode is asked for the second factor.
 pub(crate) enum Channel {

@@ -1,12 +1,10 @@
 //! Checks what a user shows in the login itself: one file for each factor.
 
-pub(crate) mod app_token;
 mod attestation;
 pub(crate) mod credential_split;
 mod guess;
 pub(crate) mod imported_pin;
 pub(crate) mod method_order;
-pub(crate) mod mschap;
 pub(crate) mod new_password;
 pub(crate) mod passcode;
 pub(crate) mod passkey;
@@ -16,4 +14,3 @@ pub(crate) mod password_cache;
 pub(crate) mod password_strength;
 pub(crate) mod pin;
 mod repeated_input;
-pub(crate) mod security_question;

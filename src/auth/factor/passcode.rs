@@ -24,7 +24,7 @@ use crate::Error;
 use crate::factor::credential_split;
 use crate::factor::credential_split::AppendedPasscode;
 use crate::factor::imported_pin;
-use crate::login_context::LoginContext;
+use crate::request::login_context::LoginContext;
 use crate::retry::session_retry::{repeated_code, repeated_passcode};
 
 /// The result of comparing a passcode.

@@ -17,7 +17,7 @@ use zeroize::Zeroizing;
 use crate::Error;
 use crate::factor::password_cache::PasswordCache;
 use crate::limit::idle_pool::IdlePool;
-use crate::metrics::COMPARISONS;
+use crate::observe::metrics::COMPARISONS;
 use watchword_base::clock;
 use watchword_base::random::{self, RandomError};
 

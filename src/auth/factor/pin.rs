@@ -19,11 +19,11 @@ use watchword_core::{Applied, Refusal};
 use watchword_keys::Owner;
 use zeroize::Zeroizing;
 
-use crate::challenge::{Expected, PendingLogin, PinChange};
 use crate::examine::Examination;
 use crate::factor::passcode::TypedPin;
-use crate::login_context::LoginContext;
-use crate::prompt::{PromptText, prompt};
+use crate::reply::challenge::{Expected, PendingLogin, PinChange};
+use crate::reply::prompt::{PromptText, prompt};
+use crate::request::login_context::LoginContext;
 use crate::{Error, Logins, Outcome, Request, hash_password};
 
 /// Why digits cannot be a user's next PIN.

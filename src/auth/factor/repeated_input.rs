@@ -6,7 +6,7 @@ use watchword_core::login::lockout::denied_input::InputMark;
 use watchword_keys::Keyring;
 
 use crate::Error;
-use crate::login_context::LoginContext;
+use crate::request::login_context::LoginContext;
 
 impl LoginContext<'_> {
     /// Why `typed` was denied before, if it was. Then it must not be compared with anything that can be

@@ -3,6 +3,8 @@
 //! No request waits for these reports. The rules that they feed are in [`watchword_core::gateway`].
 
 mod accounting;
+mod capabilities;
+pub(crate) mod clients;
 mod coverage;
 mod drill;
 mod participation;

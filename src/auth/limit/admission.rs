@@ -15,8 +15,8 @@ use watchword_core::client::CONSOLE;
 use watchword_core::id::RequestId;
 use watchword_core::login::attempt::Asker;
 
-use crate::challenge::{ChallengeToken, challenged_client};
-use crate::metrics::count_overload;
+use crate::observe::metrics::count_overload;
+use crate::reply::challenge::{ChallengeToken, challenged_client};
 use crate::{Error, Logins, RECENT, Request};
 
 /// How long a proposal may spend in queues. Gateways retransmit after a second at the earliest.

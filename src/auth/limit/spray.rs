@@ -18,11 +18,11 @@ use watchword_core::login::attempt::{Asker, Reason};
 use watchword_core::state::State;
 use watchword_core::user::name::UserName;
 
-use crate::challenge::{ChallengeToken, challenged_client};
 use crate::examine::Examination;
 use crate::limit::refusal_batch::next_batch;
-use crate::login_context::UserLookup;
-use crate::metrics::count_throttled;
+use crate::observe::metrics::count_throttled;
+use crate::reply::challenge::{ChallengeToken, challenged_client};
+use crate::request::login_context::UserLookup;
 use crate::{Error, Logins, Outcome, Request};
 
 /// One user's failures never throttle an origin, whatever the setting says.

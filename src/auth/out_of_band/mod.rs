@@ -5,11 +5,13 @@
 
 pub(crate) mod app;
 pub(crate) mod app_question;
+pub(crate) mod app_token;
 pub(crate) mod call;
 pub(crate) mod call_dialogue;
 mod challenge_result;
 mod delivery_host;
 pub(crate) mod fraud_mail;
+pub(crate) mod letters;
 pub(crate) mod method_fallback;
 pub(crate) mod provider_callback;
 pub(crate) mod push;
@@ -42,13 +44,13 @@ use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
-use crate::challenge::{Expected, PendingLogin, PromptKind};
 use crate::factor::credential_split::MethodChoice;
 use crate::factor::method_order::Channel;
 use crate::out_of_band::method_fallback::{ContactPlan, MethodFallback};
 use crate::out_of_band::sms_reply::lost_texts;
 use crate::out_of_band::waiting::{WaitEnd, wait_for};
-use crate::prompt::{passcode_prompt, prompt, text_prompt};
+use crate::reply::challenge::{Expected, PendingLogin, PromptKind};
+use crate::reply::prompt::{passcode_prompt, prompt, text_prompt};
 use crate::retry::pending_login;
 use crate::{Error, Logins, Outcome, RelayedReply, Request};
 

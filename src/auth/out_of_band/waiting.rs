@@ -15,8 +15,8 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use crate::Error;
-use crate::alone::Decider;
-use crate::login_context::recent_decision;
+use crate::decider::Decider;
+use crate::request::login_context::recent_decision;
 
 /// The end of the wait.
 pub(crate) enum WaitEnd {

@@ -13,7 +13,7 @@ use watchword_core::id::UserId;
 use watchword_core::login::challenge::open_challenge::OpenChallenges;
 use watchword_core::state::State;
 
-use crate::alone::Decider;
+use crate::decider::Decider;
 
 /// The phones that wait.
 #[derive(Default)]

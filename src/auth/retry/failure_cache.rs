@@ -16,7 +16,7 @@ use watchword_core::id::UserId;
 use watchword_core::login::attempt::{Reason, Verdict};
 use watchword_core::user::name::UserName;
 
-use crate::challenge::challenged_client;
+use crate::reply::challenge::challenged_client;
 use crate::{Credential, Request};
 
 /// After this time, the client may have given up on the answer.

@@ -28,8 +28,8 @@ use zeroize::Zeroizing;
 use crate::examine::Examination;
 use crate::examine::old_server::old_server_for;
 use crate::factor::method_order::Channel;
-use crate::login_context::{LoginContext, recent_decision};
 use crate::out_of_band::OutOfBandLogin;
+use crate::request::login_context::{LoginContext, recent_decision};
 use crate::retry::failure_cache::SLOW;
 use crate::{Credential, Error, Logins, Outcome, RelayedReply, Request};
 

@@ -12,7 +12,7 @@ use watchword_core::time::Timestamp;
 use watchword_keys::{KeyError, Keyring, Owner};
 use zeroize::Zeroizing;
 
-use crate::challenge::{ChallengeToken, PendingLogin};
+use crate::reply::challenge::{ChallengeToken, PendingLogin};
 
 const BYTES_MAX: usize = 1_024;
 

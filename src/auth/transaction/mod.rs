@@ -29,8 +29,8 @@ use zeroize::Zeroizing;
 
 use self::id::{Progress, Transaction};
 use self::question::{login_of, prompt_for};
-use crate::challenge::{ChallengeToken, Expected, PendingLogin, PromptKind};
-use crate::prompt::{PromptText, prompt};
+use crate::reply::challenge::{ChallengeToken, Expected, PendingLogin, PromptKind};
+use crate::reply::prompt::{PromptText, prompt};
 use crate::{Credential, Error, Logins, Outcome, Request, Requester};
 
 /// One request of a plug-in.

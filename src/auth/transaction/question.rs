@@ -10,8 +10,8 @@ use watchword_core::state::State;
 
 use super::id::{OutOfBand, Transaction};
 use super::{Check, CheckOutcome, TransactionStep};
-use crate::challenge::{ChallengeToken, Expected, PendingLogin, PromptKind};
-use crate::prompt::{PromptText, prompt, text_prompt};
+use crate::reply::challenge::{ChallengeToken, Expected, PendingLogin, PromptKind};
+use crate::reply::prompt::{PromptText, prompt, text_prompt};
 use crate::{Error, Logins};
 
 impl Logins {

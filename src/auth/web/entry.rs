@@ -19,7 +19,7 @@ use super::session::{WebVisitor, session_with};
 use super::token::CODE_MS;
 use super::{digest, draw};
 use crate::authenticate::EXAMINATIONS_MAX;
-use crate::login_context::UserLookup;
+use crate::request::login_context::UserLookup;
 use crate::{ApiLogin, Credential, Error, Logins, Ticket};
 
 /// What one request of an application demands, beyond the policy of its client.

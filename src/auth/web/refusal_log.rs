@@ -11,7 +11,7 @@ use watchword_base::{clock, log_throttle};
 use watchword_core::id::ClientId;
 
 use crate::RECENT;
-use crate::metrics::count_web_refusal;
+use crate::observe::metrics::count_web_refusal;
 
 /// Longest explanation, in bytes. It may quote what a stranger has sent.
 const DETAIL_BYTES_MAX: usize = 1_024;

@@ -24,7 +24,7 @@ use watchword_core::web::{ClientSession, Tokens};
 use watchword_core::{Applied, Command, Refusal};
 
 use super::{Admission, digest, draw};
-use crate::metrics::count_redemption;
+use crate::observe::metrics::count_redemption;
 use crate::{Error, Logins};
 
 /// How long a code is valid, in milliseconds.

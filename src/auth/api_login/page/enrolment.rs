@@ -11,10 +11,11 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::strength::{PasskeyGrade, Unfit};
 
+use super::PageStatus;
 use super::question::Standing;
-use super::{PageStatus, Ticket};
 use crate::api_login::ApiLogin;
-use crate::login_context::LoginContext;
+use crate::reply::ticket::Ticket;
+use crate::request::login_context::LoginContext;
 use crate::{Error, Logins};
 
 /// What a client requires of a user who has no method that it takes.

@@ -13,7 +13,6 @@
 
 mod enrolment;
 mod question;
-mod ticket;
 mod way;
 
 use std::time::Duration;
@@ -28,9 +27,9 @@ use watchword_core::user::Method;
 
 pub use crate::api_login::page::enrolment::Requirement;
 use crate::api_login::page::question::Standing;
-pub use crate::api_login::page::ticket::Ticket;
 pub use crate::api_login::page::way::Way;
 use crate::api_login::{ApiLogin, LoginInput, LoginStatus, UserAction, UserAnswer};
+use crate::reply::ticket::Ticket;
 use crate::{Error, Logins, Request};
 
 /// A step that a browser takes.

@@ -10,12 +10,13 @@ use watchword_core::time::Timestamp;
 use watchword_core::user::Method;
 use zeroize::Zeroizing;
 
-use crate::api_login::page::{Requirement, Ticket, Way};
+use crate::api_login::login_handle::LoginHandle;
+use crate::api_login::page::{Requirement, Way};
 use crate::api_login::{ApiLogin, LoginStatus, UserAction, UserAnswer};
-use crate::challenge::{Expected, PendingLogin, PromptKind, new_challenge};
-use crate::login_context::UserLookup;
-use crate::login_handle::LoginHandle;
-use crate::prompt::passcode_prompt;
+use crate::reply::challenge::{Expected, PendingLogin, PromptKind, new_challenge};
+use crate::reply::prompt::passcode_prompt;
+use crate::reply::ticket::Ticket;
+use crate::request::login_context::UserLookup;
 use crate::{Credential, Error, Logins, Request};
 
 /// What this node's state says about the holder of a ticket. It may be old, so `apply` checks each

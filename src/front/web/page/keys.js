@@ -95,7 +95,7 @@ export async function refresh(key) {
   return update(key, (stored) => ({ username, isOnTrial: stored.isOnTrial && isOnTrial }));
 }
 
-/** Makes the key of the passcodes, and hands it over: see src/auth/factor/app_token.rs. Each try has the same key. */
+/** Makes the key of the passcodes, and hands it over: see src/auth/out_of_band/app_token.rs. Each try has the same key. */
 export async function preparePasscodes(key) {
   const { drawn } = await update(key, (stored, records) => {
     const earlier = records.get('drawn')?.device === key.device ? records.get('drawn').drawn : undefined;

@@ -4,7 +4,6 @@
 //! goes into waking up and into cold caches, which a busy node does not pay. So that work is rehearsed
 //! when somebody asks.
 
-mod recent_times;
 mod rehearsal;
 
 use std::sync::{Mutex, PoisonError};
@@ -17,8 +16,8 @@ use watchword_core::id::DirectoryId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
+use crate::decider::recent_times::RecentTimes;
 use crate::{Logins, RECENT};
-use recent_times::RecentTimes;
 use rehearsal::RehearsalError;
 
 /// How long the result of a rehearsal is kept. So reloading a page does not load the node.

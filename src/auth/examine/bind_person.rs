@@ -12,7 +12,7 @@ use watchword_core::user::name::NameError;
 use watchword_core::user::name_index::FullName;
 use watchword_directory::{BindPerson, EntryRef};
 
-use super::state::{DirectoryBind, Subject};
+use crate::bind::state::{DirectoryBind, Subject};
 use crate::examine::linked_user::{Asking, has_whole_name};
 use crate::{Error, Logins, Request};
 

@@ -15,7 +15,7 @@ use watchword_keys::Owner;
 use watchword_radius::mschap::{Login, NtHash};
 
 use crate::examine::Examination;
-use crate::login_context::LoginContext;
+use crate::request::login_context::LoginContext;
 use crate::{Credential, Error, Logins, RelayedReply, Request};
 
 impl Logins {

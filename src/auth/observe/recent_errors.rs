@@ -12,7 +12,7 @@ use watchword_base::balancer::{BalancerRanges, Balancers, HeaderProblem};
 use watchword_base::clock;
 
 use crate::Logins;
-use crate::metrics::count_header_problem;
+use crate::observe::metrics::count_header_problem;
 
 /// How long a node remembers an error or a request after it was last seen.
 pub const RECENT: Duration = Duration::from_secs(10 * 60);

@@ -10,7 +10,7 @@ use watchword_core::directory::{Directory, DirectoryKind};
 use watchword_core::id::ClientId;
 use watchword_directory::Relayed;
 
-use crate::login_context::directories;
+use crate::request::login_context::directories;
 use crate::{Error, Logins};
 
 /// What a node has done with a client's report.

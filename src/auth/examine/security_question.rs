@@ -14,10 +14,10 @@ use watchword_core::login::challenge::ChallengeRef;
 use watchword_keys::Owner;
 use zeroize::Zeroizing;
 
-use crate::challenge::{Expected, PendingLogin, QuestionProgress};
 use crate::examine::Examination;
 use crate::factor::passcode::PasscodeMatch;
-use crate::login_context::LoginContext;
+use crate::reply::challenge::{Expected, PendingLogin, QuestionProgress};
+use crate::request::login_context::LoginContext;
 use crate::{Error, Logins};
 
 impl Logins {

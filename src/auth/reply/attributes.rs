@@ -10,7 +10,7 @@ use watchword_core::id::RequestId;
 use watchword_core::login::challenge::held_reply::HeldReply;
 use watchword_keys::Owner;
 
-use crate::challenge::PendingLogin;
+use crate::reply::challenge::PendingLogin;
 use crate::{Error, Logins, RelayedReply, Request};
 
 impl Logins {

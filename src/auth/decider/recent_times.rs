@@ -38,12 +38,12 @@ impl<K: Copy + Eq + Hash> RecentTimes<K> {
     }
 
     /// The median for each key, so that one election or one new connection does not count.
-    pub(super) fn medians(&self) -> Vec<(K, Duration)> {
+    pub(crate) fn medians(&self) -> Vec<(K, Duration)> {
         self.medians_of(|waits| waits.iter().map(|wait| wait.took).collect())
     }
 
     /// The same for the latest `count` waits of each key, if they all lie within the last `period`.
-    pub(super) fn latest_medians(&self, count: usize, period: Duration) -> Vec<(K, Duration)> {
+    pub(crate) fn latest_medians(&self, count: usize, period: Duration) -> Vec<(K, Duration)> {
         let now = clock::monotonic();
         self.medians_of(|waits| {
             let recent = waits.iter().take_while(|wait| now.saturating_sub(wait.ended) < period);

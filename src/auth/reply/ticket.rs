@@ -14,11 +14,11 @@ use watchword_core::login::attempt::Asker;
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_keys::{KeyError, Owner};
 
+use crate::api_login::login_handle::LoginHandle;
 use crate::api_login::{ApiLogin, LoginStatus};
-use crate::challenge::{Expected, PendingLogin, PromptKind, client_of};
 use crate::examine::Examination;
-use crate::login_context::LoginContext;
-use crate::login_handle::LoginHandle;
+use crate::reply::challenge::{Expected, PendingLogin, PromptKind, client_of};
+use crate::request::login_context::LoginContext;
 use crate::{Error, Logins};
 
 const TICKET_BYTES_MAX: usize = 256;
@@ -26,11 +26,11 @@ const TICKET_BYTES_MAX: usize = 256;
 /// Says that somebody has shown the first factor of a user.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Ticket {
-    pub(super) cluster: ClusterId,
-    pub(super) user: UserId,
-    pub(super) first: FirstProof,
+    pub(crate) cluster: ClusterId,
+    pub(crate) user: UserId,
+    pub(crate) first: FirstProof,
     /// Names the sign-in, and says when it is over.
-    pub(super) life: ChallengeRef,
+    pub(crate) life: ChallengeRef,
 }
 
 impl Ticket {
@@ -111,7 +111,7 @@ impl Logins {
     }
 
     /// The ticket, if the examination of `login` has stopped for one.
-    pub(super) fn ticket_in(
+    pub(crate) fn ticket_in(
         &self,
         login: &ApiLogin,
         status: &LoginStatus,

@@ -1,5 +1,8 @@
 //! What a front passes to [`super::Logins::authenticate`], and what it gets back.
 
+pub(crate) mod browser_proofs;
+pub(crate) mod login_context;
+
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -26,7 +29,7 @@ use watchword_keys::KeyError;
 use zeroize::Zeroizing;
 
 use crate::bind::state::{BindState, DirectoryBind};
-use crate::retry::directory_answers::DirectoryAnswers;
+use crate::examine::directory_answers::DirectoryAnswers;
 use crate::{BrowserProofs, FirstPasskey, PasskeyAnswer};
 
 /// One login, as far as a client has described it. Only [`Request::new`] makes one.

@@ -17,7 +17,7 @@ use watchword_keys::{KeyError, Keyring, Owner};
 use zeroize::Zeroizing;
 
 use crate::factor::method_order::Channel;
-use crate::login_context::UserLookup;
+use crate::request::login_context::UserLookup;
 use crate::{Error, Logins, Outcome, Request};
 
 /// Length of a name's digest in bytes. It can be short, because nobody gains anything from two

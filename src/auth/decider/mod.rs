@@ -1,5 +1,8 @@
 //! What decides the logins of one [`Logins`](crate::Logins): the cluster, or a deputy's fork.
 
+pub(crate) mod peer_request;
+pub(crate) mod recent_times;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,7 +12,7 @@ use watchword_cluster::{Cluster, ProposeError, ReadError};
 use watchword_core::state::State;
 use watchword_core::{Applied, Command};
 
-use super::fork::Fork;
+use crate::alone::fork::Fork;
 
 /// Has the methods of [`Cluster`] that logins need, with the same meaning.
 #[derive(Clone)]
@@ -27,7 +30,7 @@ impl Decider {
     }
 
     /// A fork of that replica.
-    pub(super) fn on(&self, fork: Arc<Fork>) -> Self {
+    pub(crate) fn on(&self, fork: Arc<Fork>) -> Self {
         Self { applied: fork.changes(), replica: self.replica.clone(), fork: Some(fork) }
     }
 
