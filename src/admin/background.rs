@@ -113,7 +113,7 @@ impl Admin {
 
     /// Whether a failover drill makes a load balancer's health check for RADIUS fail now.
     pub fn fails_radius_check(&self) -> bool {
-        self.logins.gateways.drill.fails_health_check()
+        self.logins.observations.gateways.drill.fails_health_check()
     }
 
     fn campaigner(&self) -> Campaigner {

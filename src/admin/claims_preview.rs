@@ -41,7 +41,7 @@ impl Handler<api::PreviewClaims> for Dispatcher {
         let ClaimsQuery { user, scope } = op.query;
         let name = user.ok_or_else(|| AdminError::field("user", "specify a user"))?;
         let (user, _) = admin.find_visible(&state, Permission::SeeUsers, &name)?;
-        let Some(identity) = state.identity(user, client, &admin.logins.identifiers) else {
+        let Some(identity) = state.identity(user, client, &admin.logins.web.identifiers) else {
             return unsupported();
         };
         let mut preview = match &identity.application.protocol {

@@ -41,7 +41,7 @@ impl Replica {
 
     /// A state that has everything that was committed before this call.
     pub async fn state(&self) -> Result<State, AdminError> {
-        let caught_up = if self.logins.lacks_cluster() {
+        let caught_up = if self.logins.decider.lacks_cluster() {
             Err(ReadError::NoQuorum)
         } else {
             self.cluster.catch_up().await
@@ -74,7 +74,7 @@ impl Replica {
         is_signed: bool,
         propose: impl Fn() -> F,
     ) -> Result<T, AdminError> {
-        if self.logins.lacks_cluster() {
+        if self.logins.decider.lacks_cluster() {
             return Err(ProposeError::NoLeader.into());
         }
         let mut proposals = 0;

@@ -69,11 +69,13 @@ impl LdapSockets {
         stop: &CancellationToken,
         tasks: &TaskTracker,
     ) {
-        let front = LdapFront::new(logins.clone(), self.tls, self.connections_max);
+        let front = LdapFront::new(logins.binds(), self.tls, self.connections_max);
         for (listener, port) in self.listeners {
             let listener = ClosingListener::new(listener, gate.is_open());
-            let listener =
-                BalancedListener::new(listener, logins.balancers("ldap", &self.balancers));
+            let listener = BalancedListener::new(
+                listener,
+                logins.observations.balancers("ldap", &self.balancers),
+            );
             tasks.spawn(gate.hold(front.clone().serve(
                 listener,
                 port,

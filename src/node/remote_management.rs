@@ -20,7 +20,7 @@ pub(crate) fn beside(
         let (admin, logins, radius) = (admin.clone(), logins.clone(), radius.clone());
         async move {
             match PeerRequest::read(&request) {
-                PeerRequest::Note(question) => logins.answer_note(question).await,
+                PeerRequest::Note(question) => logins.deputy.answer_note(question).await,
                 PeerRequest::EapRound(round) => radius.answer_forwarded(round).await,
                 PeerRequest::Management(task) => admin.serve_peer(caller, task).await,
             }

@@ -256,12 +256,12 @@ impl Sockets {
                 CertificateFollower::new(config, cluster, keys, &admin, shared.collect());
             work.spawn(follower.follow(stop.clone()));
         }
-        let node = logins.clone();
+        let node = logins.decider.clone();
         let is_ready = move || node.serves();
         let gate = PortGate::start(is_ready.clone(), work.upgraded.clone(), &stop, &tasks);
         if let Some(socket) = self.https {
             let HttpsSocket { listener, certificate, tls, relays, sdk, local, config, .. } = socket;
-            logins.set_page_ports(config.page_ports());
+            logins.factors.set_page_ports(config.page_ports());
             let limited = |router| {
                 let server =
                     Server::per_address(router, app_connections(), config.connections_per_address);
@@ -270,7 +270,7 @@ impl Sockets {
                     move || logins.look(|state| state.settings().app_url()).starts_with("https:");
                 server.behind(config.known_proxies()).with_hsts(is_https)
             };
-            let balancers = logins.balancers("https", &config.proxy_protocol_from);
+            let balancers = logins.observations.balancers("https", &config.proxy_protocol_from);
             let balanced = |listener| {
                 let listener = ClosingListener::new(listener, gate.is_https_open());
                 HttpListener::Balanced(BalancedListener::new(listener, balancers.clone()))
@@ -289,23 +289,23 @@ impl Sockets {
                 };
                 let router = web::with_uploads(router, pages::CONSOLE_PATH, console, uploads);
                 let router =
-                    web::with_sdk(router, logins.clone(), admin.clone(), certificate.clone());
+                    web::with_sdk(router, &logins.decider, admin.clone(), certificate.clone());
                 with_soap(router, logins.clone(), admin.clone())
             };
-            let mut router = web::app_router(logins.clone(), certificate.clone());
+            let mut router = web::app_router(logins.prompts.clone(), certificate.clone());
             router = web::with_health(router, is_ready);
             // SCIM clients come from the internet, so they are served at both addresses.
             let scim = scim::router(web::in_process_api(admin.clone()));
             router = web::with_programs(router, SCIM_PATH, scim, admin.clone(), scim::refusal);
             // So are plug-ins: a laptop may be anywhere.
             for path in [PRIVACYIDEA_PATH, privacyidea::BARE_PATH] {
-                let plug_ins = privacyidea::router(logins.clone(), admin.clone());
+                let plug_ins = privacyidea::router(logins.transactions(), admin.clone());
                 router = web::with_pages(router, path, plug_ins, privacyidea::BODY_BYTES_MAX);
             }
             // So are web applications, whose users may come through a host in a DMZ.
-            let applications = sso::router(logins.clone(), nodes.clone());
+            let applications = sso::router(logins.web.clone(), nodes.clone());
             router = web::with_pages(router, SSO_PATH, applications, sso::BODY_BYTES_MAX);
-            let metadata = sso::metadata_router(logins.clone());
+            let metadata = sso::metadata_router(logins.web.clone());
             router = web::with_pages(router, OAUTH_METADATA_PATH, metadata, sso::BODY_BYTES_MAX);
             match sdk {
                 None => router = with_sdk(router),
@@ -323,7 +323,7 @@ impl Sockets {
             let router = web::for_browsers(router, &[pages::PORTAL_PATH, pages::CONSOLE_PATH]);
             let (connections, hosts) = mpsc::channel(RELAYS_MAX);
             let handoff = AlpnHandoff { protocol: RELAY_PROTOCOL, tls: relays, connections };
-            work.spawn(logins.clone().accept_delivery_hosts(hosts, stop.clone()));
+            work.spawn(logins.prompts.clone().accept_delivery_hosts(hosts, stop.clone()));
             if let Some(listener) = local {
                 work.spawn(
                     limited(router.clone()).serve(HttpListener::Tcp(listener), stop.clone()),
@@ -333,12 +333,12 @@ impl Sockets {
             tasks.spawn(gate.hold(server.serve(balanced(listener), stop.clone())));
             tasks.spawn(certificate.follow(stop.clone()));
         }
-        work.spawn(logins.clone().conclude_unanswered(stop.clone()));
-        work.spawn(logins.clone().record_incomplete(stop.clone()));
+        work.spawn(logins.prompts.clone().conclude_unanswered(stop.clone()));
+        work.spawn(logins.observations.clone().record_incomplete(stop.clone()));
         let journal = Arc::new(JournalFile::in_dir(&config.data_dir));
         work.spawn(logins.clone().serve_as_deputy(journal, stop.clone()));
-        work.spawn(logins.clone().process_sms_reports(stop.clone()));
-        work.spawn(logins.gateways.clone().run(stop.clone()));
+        work.spawn(logins.prompts.clone().process_sms_reports(stop.clone()));
+        work.spawn(logins.observations.gateways.clone().run(stop.clone()));
         for task in BackgroundTask::ALL {
             work.spawn(admin.clone().run(*task));
         }
@@ -350,7 +350,8 @@ impl Sockets {
         }
         if let Some(radsec) = &config.radsec {
             for listener in self.radsec {
-                let balancers = logins.balancers("radsec", &radsec.proxy_protocol_from);
+                let balancers =
+                    logins.observations.balancers("radsec", &radsec.proxy_protocol_from);
                 tasks.spawn(gate.hold(listener.serve(
                     exchanges.clone(),
                     balancers,
@@ -535,7 +536,7 @@ impl Services {
         self.stop.cancel();
         self.tasks.close();
         // This also decides the requests that wait for these calls.
-        self.logins.finish_calls(CALL_GRACE).await;
+        self.logins.prompts.finish_calls(CALL_GRACE).await;
         if tokio::time::timeout(GRACE, self.tasks.wait()).await.is_err() {
             tracing::warn!("stopping with {} requests in flight", self.tasks.len());
         }

@@ -25,7 +25,7 @@ const ORIGINS_NAMED_MAX: usize = 10;
 impl Admin {
     pub(crate) fn own_alerts(&self, state: &State) -> Vec<AlertView> {
         let node = self.node();
-        let errors = self.logins.recent_errors.with_ages().into_iter();
+        let errors = self.logins.observations.recent_errors.with_ages().into_iter();
         let errors = errors.filter(|(error, age)| !self.is_resolved(state, error, *age));
         let errors = errors.map(|(error, age)| with_last_seen(of_error(node, error), age));
         // A follower posts only while it is cut off, which mostly fails. No later post would end that alert.
@@ -60,7 +60,7 @@ impl Admin {
     }
 
     fn overload_alert(&self) -> Option<AlertView> {
-        let age = self.logins.admission.last_overload()?;
+        let age = self.logins.decider.admission.last_overload()?;
         let node = self.node();
         let code = AlertCode::NodeOverloaded;
         let text = format!(
@@ -85,13 +85,13 @@ impl Admin {
             );
             Some(code.about(format!("{name} {code}"), text))
         };
-        self.logins.slow_directories().into_iter().filter_map(alert).collect()
+        self.logins.observations.slow_directories().into_iter().filter_map(alert).collect()
     }
 
     /// One alert for all throttled origins, because an attacker may have thousands.
     fn spray_alert(&self) -> Option<AlertView> {
         let (node, code) = (self.node(), AlertCode::PasswordSpray);
-        let origins = self.logins.throttled_origins();
+        let origins = self.logins.limits.throttled_origins();
         let (named, others) = origins.split_at(origins.len().min(ORIGINS_NAMED_MAX));
         (!named.is_empty()).then(|| {
             let named = named.join(", ");
@@ -138,7 +138,7 @@ impl Admin {
             | RecentError::UnknownNasIdentifier(from, _)
             | RecentError::WrongPlugInKey(from)
             | RecentError::MisplacedPlugIn(from) => {
-                let latest = self.logins.request_log.latest_from(*from);
+                let latest = self.logins.observations.request_log.latest_from(*from);
                 latest.is_some_and(|(client, since)| {
                     let radius = state.client(client).and_then(|client| client.radius());
                     since < age && radius.is_none_or(|radius| !radius.shared_address)

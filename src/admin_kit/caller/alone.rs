@@ -11,12 +11,12 @@ use crate::{ActorContext, Caller};
 impl Caller {
     /// Whether this node decides logins alone now.
     pub fn serves_alone(&self) -> bool {
-        self.logins.alone().is_some_and(|alone| alone.is_ready())
+        self.logins.alone().is_some_and(|alone| alone.decider.is_ready())
     }
 
-    /// See [`Logins::lacks_cluster`].
+    /// See [`watchword_auth::Decider::lacks_cluster`].
     pub fn lacks_cluster(&self) -> bool {
-        self.logins.lacks_cluster()
+        self.logins.decider.lacks_cluster()
     }
 
     /// The same request on the fork, if the fork decides the logins of its caller now.

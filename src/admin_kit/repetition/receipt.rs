@@ -64,7 +64,7 @@ impl Caller {
     ) -> Result<(), AdminError> {
         match self.context.actor {
             Actor::Application { client, .. }
-                if repetition == Repetition::Login && self.logins.is_above_rate(client) =>
+                if repetition == Repetition::Login && self.logins.limits.is_above_rate(client) =>
             {
                 Err(watchword_auth::Error::RateLimited.into())
             }

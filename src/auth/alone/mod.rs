@@ -1,8 +1,8 @@
 //! Goes on with logins while this node's site is cut off; [`watchword_core::alone`] has the rules.
 //!
-//! A deputy that is alone has a second [`Logins`], which works on the fork. A front chooses between
-//! the two once for each request, with [`Logins::for_client`]. So nothing that was examined on one
-//! side is ever proposed on the other.
+//! A deputy that is alone has a second `Logins`, which works on the fork. A front chooses between
+//! the two once for each request, with [`crate::Logins::for_client`]. So nothing that was examined on
+//! one side is ever proposed on the other.
 
 mod contact;
 mod deputy;
@@ -15,19 +15,20 @@ mod turn;
 
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use tokio::sync::watch;
 use tokio::time::Instant;
 use watchword_base::clock;
 use watchword_core::alone::Terms;
-use watchword_core::id::{ChallengeId, ClientId, UserId};
+use watchword_core::id::{ClientId, UserId};
 use watchword_core::login::access::policy;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;
 
-pub use journal_file::{JournalFile, JournalStorage, MemoryJournal, StoredLease};
+use crate::alone::lease_file::LeaseFile;
+use crate::alone::notes::Notes;
+use crate::{Decider, Error, Request};
 
-use crate::{Error, Logins, Request};
+pub use journal_file::{JournalFile, JournalStorage, MemoryJournal, StoredLease};
 
 /// What a node knows of its own work as a deputy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -49,69 +50,35 @@ pub struct AlonePeriod {
     pub until: Timestamp,
 }
 
-/// What the deputy's task shares with the logins of its node.
-#[derive(Default)]
-pub(crate) struct DeputyParts {
-    notes: notes::Notes,
-    lease_file: lease_file::LeaseFile,
-    /// The logins on the fork, while there is one.
-    fork: watch::Sender<Option<Logins>>,
+/// A node's part in offline mode: whose turn a passcode is, and what its own lease allows.
+/// Its task, [`crate::Logins::serve_as_deputy`], keeps this current.
+pub struct Deputy {
+    decider: Decider,
+    notes: Notes,
+    lease_file: LeaseFile,
     status: Mutex<DeputyStatus>,
     /// When this process started.
     started: OnceLock<Instant>,
 }
 
-impl DeputyParts {
-    fn status(&self) -> MutexGuard<'_, DeputyStatus> {
-        self.status.lock().unwrap_or_else(PoisonError::into_inner)
+impl Deputy {
+    pub(crate) fn new(decider: &Decider) -> Self {
+        Self {
+            decider: decider.clone(),
+            notes: Notes::default(),
+            lease_file: LeaseFile::default(),
+            status: Mutex::default(),
+            started: OnceLock::new(),
+        }
     }
-}
 
-impl Logins {
     /// What this node does as a deputy.
     pub fn deputy_status(&self) -> DeputyStatus {
-        let mut status = self.deputy.status().clone();
+        let mut status = self.status().clone();
         if status.alone.is_some() && status.obstacle.is_none() {
-            status.obstacle = self.cluster.replica().offline_time().err();
+            status.obstacle = self.decider.replica().offline_time().err();
         }
         status
-    }
-
-    /// The logins on the fork, while this node decides alone.
-    pub fn alone(&self) -> Option<Logins> {
-        self.deputy.fork.borrow().clone()
-    }
-
-    /// The side that decides a request of `client` now: the fork, if this node is alone and may serve
-    /// that client, or else the cluster. Do everything for one request on the same side: the numbers
-    /// of attempts differ.
-    pub fn for_client(&self, client: ClientId) -> Logins {
-        let is_covered = |state: &State| {
-            self.own_terms(state).is_some_and(|terms| terms.cover_client(state, client))
-        };
-        self.alone().filter(|_| self.cluster.look(is_covered)).unwrap_or_else(|| self.clone())
-    }
-
-    /// The side that has made `challenge`.
-    pub(crate) fn for_challenge(&self, challenge: ChallengeId) -> Logins {
-        let has_it = |state: &State| state.open_challenges().get(challenge).is_some();
-        self.alone().filter(|fork| fork.cluster.look(has_it)).unwrap_or_else(|| self.clone())
-    }
-
-    /// Runs `wait` on the side that decides, and begins again when that changes.
-    pub(crate) async fn wait_on_either_side<T, F>(&self, wait: impl Fn(Logins) -> F) -> T
-    where
-        F: Future<Output = T>,
-    {
-        let mut fork = self.deputy.fork.subscribe();
-        loop {
-            let side = fork.borrow_and_update().clone().unwrap_or_else(|| self.clone());
-            tokio::select! {
-                biased;
-                found = wait(side) => return found,
-                _ = fork.changed() => {}
-            }
-        }
     }
 
     /// On a fork, checks that the deputy may examine `request`.
@@ -119,15 +86,15 @@ impl Logins {
     /// # Errors
     /// When it must stay silent, so that the client asks another node.
     pub(crate) fn check_alone(&self, request: &Request) -> Result<(), Error> {
-        if !self.cluster.is_fork() {
+        if !self.decider.is_fork() {
             return Ok(());
         }
         let is_covered = |state: &State| {
             state.decides_for(request.asker, state.named(&request.username).map(|(id, _)| id))
         };
         let (forked, replica) =
-            (self.cluster.look(|state| self.basis(state, request)), self.cluster.replica());
-        let reason = if !self.cluster.look(is_covered) {
+            (self.decider.look(|state| self.basis(state, request)), self.decider.replica());
+        let reason = if !self.decider.look(is_covered) {
             "the site is in offline mode, and offline sign-ins are not enabled for this user or \
              application"
         } else if replica.look(|state| self.basis(state, request)).overtakes(&forked) {
@@ -149,8 +116,19 @@ impl Logins {
         }
     }
 
+    /// Whether this node's terms let it serve `client` alone.
+    pub(crate) fn covers(&self, client: ClientId) -> bool {
+        self.decider.look(|state| {
+            self.own_terms(state).is_some_and(|terms| terms.cover_client(state, client))
+        })
+    }
+
     fn own_terms<'a>(&self, state: &'a State) -> Option<&'a Terms> {
-        state.leases().of(self.node())?.terms.as_ref()
+        state.leases().of(self.decider.node())?.terms.as_ref()
+    }
+
+    fn status(&self) -> MutexGuard<'_, DeputyStatus> {
+        self.status.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

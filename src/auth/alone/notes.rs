@@ -16,7 +16,7 @@ use watchword_core::node::NodeId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
-use crate::{Logins, PeerRequest};
+use crate::{Deputy, PeerRequest};
 
 const MESSAGE_BYTES_MAX: usize = 64;
 /// How long a deputy may take, besides the round trips. Then the user is asked for the next passcode.
@@ -87,7 +87,7 @@ impl Notes {
     }
 }
 
-impl Logins {
+impl Deputy {
     /// Asks `deputy`, which may be this node, for its note.
     pub(super) async fn ask_for_note(
         &self,
@@ -95,12 +95,13 @@ impl Logins {
         token: DeviceId,
         step: u64,
     ) -> NoteAnswer {
-        if deputy == self.node() {
+        if deputy == self.decider.node() {
             return self.give_note(token, step).await;
         }
         let asked = async {
             let question = codec::encode(&(token.0, step)).map_err(|error| error.to_string())?;
-            let answer = self.ask_holder(deputy, PeerRequest::Note(&question), TIMEOUT).await?;
+            let answer =
+                self.decider.ask_holder(deputy, PeerRequest::Note(&question), TIMEOUT).await?;
             codec::decode::<_, MESSAGE_BYTES_MAX>(&answer).map_err(|error| error.to_string())
         };
         asked.await.unwrap_or_else(|error: String| {
@@ -123,14 +124,16 @@ impl Logins {
     }
 
     async fn give_note(&self, token: DeviceId, step: u64) -> NoteAnswer {
-        let answer = self.deputy.notes.give(token, step);
+        let answer = self.notes.give(token, step);
         if !matches!(answer, NoteAnswer::Noted(_)) {
             return answer;
         }
         // The replica may not have the token yet. Its note is then recorded by itself.
-        let begins =
-            self.look(|state| state.step_begins(token, step)).unwrap_or(Timestamp(u64::MAX));
-        match self.deputy.lease_file.update(|record| record.add_note(token, step, begins)).await {
+        let begins = self
+            .decider
+            .look(|state| state.step_begins(token, step))
+            .unwrap_or(Timestamp(u64::MAX));
+        match self.lease_file.update(|record| record.add_note(token, step, begins)).await {
             Ok(()) => answer,
             Err(error) => {
                 log_throttle::once_a_second("lease file", |suppressed| {

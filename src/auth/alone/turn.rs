@@ -14,9 +14,9 @@ use super::notes::NoteAnswer;
 use crate::examine::Examination;
 use crate::reply::challenge::{Expected, PendingLogin, PromptKind, new_challenge};
 use crate::reply::prompt::{passcode_prompt, prompt};
-use crate::{Error, Logins, Request};
+use crate::{Deputy, Error, Request};
 
-impl Logins {
+impl Deputy {
     /// Returns `examination` with the note that its passcode needs, if any. If the passcode is not this
     /// side's, it returns what to do instead.
     pub(crate) async fn take_turn(
@@ -32,14 +32,14 @@ impl Logins {
             return Ok((examination, None));
         };
         let turn =
-            self.cluster.look(|state| match state.turn(device, moving_factor, clock::now()) {
+            self.decider.look(|state| match state.turn(device, moving_factor, clock::now()) {
                 // `apply` refuses a used step, or knows that it is the same login again.
                 turn if turn == Turn::Ours || state.is_used_up(device, moving_factor) => Turn::Ours,
                 turn => turn,
             });
         let reason = match turn {
             Turn::Ours => return Ok((examination, None)),
-            Turn::NotOurs if self.cluster.look(|state| self.lacks_token(state, device)) => {
+            Turn::NotOurs if self.decider.look(|state| self.lacks_token(state, device)) => {
                 Reason::NeedsCluster
             }
             Turn::NotOurs => Reason::NotItsTurn,
@@ -62,7 +62,7 @@ impl Logins {
             && request.takes_challenge()
             // Pages explain a refusal in their own words, and let the user try again.
             && !request.allows_retry
-            && self.cluster.look(|state| {
+            && self.decider.look(|state| {
                 // The lead of a token counts from the time at which it shows the next passcode.
                 let next = state.turn(device, moving_factor.saturating_add(1), clock::now().plus_ms(60_000));
                 next == Turn::Ours && !state.is_at_pages(request.asker)
@@ -72,7 +72,7 @@ impl Logins {
 
     /// Whether `state` is a fork whose deputy has no step of `token` at all.
     fn lacks_token(&self, state: &State, token: DeviceId) -> bool {
-        state.is_fork() && state.leases().deputy_of(token) != Some(self.node())
+        state.is_fork() && state.leases().deputy_of(token) != Some(self.decider.node())
     }
 
     /// A question for the next passcode if `may_ask`, or else a refusal.
@@ -96,7 +96,7 @@ impl Logins {
             let (user, finding) = (Some(user), Finding::Failed(reason));
             return Ok(Examination::Conclude { user, challenge, finding, reply_attributes: None });
         }
-        self.cluster.look(|state| {
+        self.decider.look(|state| {
             // An answered challenge keeps its expiry: the password was not shown again.
             let challenge = match challenge {
                 Some(challenge) => challenge,

@@ -21,7 +21,7 @@ use crate::examine::linked_user::{Asking, name_at};
 use crate::factor::new_password::check_form;
 use crate::reply::challenge::Expected;
 use crate::reply::ticket::Ticket;
-use crate::{Error, Logins, Request};
+use crate::{ApiSignIns, Error, Request};
 
 /// A password that a directory has found right, but expired.
 pub(super) struct ExpiredPassword {
@@ -39,7 +39,7 @@ struct Account {
     name: SmolStr,
 }
 
-impl Logins {
+impl ApiSignIns<'_> {
     /// Seals the `password` with which the sign-in `handle` began, if a directory will need it.
     ///
     /// # Errors
@@ -51,6 +51,7 @@ impl Logins {
         password: &str,
     ) -> Result<Option<String>, Error> {
         let Some((user, FirstProof::Expired { directory, .. })) = self
+            .tickets
             .open_ticket(login.asker, handle)
             .map(Ticket::first)
             .or_else(|| self.first_of(login.asker, handle))
@@ -92,7 +93,7 @@ impl Logins {
         let change = PasswordReplacement { name: &name, entry, old: &old.password, new };
         let changing =
             self.backends.directories.change_password(old.directory, &directory, &change);
-        let changed = changing.await.map_err(|error| self.directory_failed(error))?;
+        let changed = changing.await.map_err(|error| self.observations.directory_failed(error))?;
         // An earlier try may have changed it, and have lost the answer.
         let was_changed = changed == Err(NewPasswordError::CurrentWrong)
             && self.is_directory_password(request, old, new).await?;
@@ -114,7 +115,7 @@ impl Logins {
             relayed: &request.relayed,
             continuation: None,
             is_stranger: false,
-            cluster: self.cluster.look(|state| state.nodes().cluster()),
+            cluster: self.decider.look(|state| state.nodes().cluster()),
         };
         let reply = self.backends.directories.check(old.directory, &directory, &question).await?;
         Ok(reply.answer == Answer::Right && !reply.is_grace)
@@ -122,7 +123,7 @@ impl Logins {
 
     /// The directory that has `old`, and how it finds the user.
     fn directory_of(&self, request: &Request, old: &ExpiredPassword) -> Result<Account, Error> {
-        let found = self.cluster.look(|state| {
+        let found = self.decider.look(|state| {
             let (user, directory) = (state.user(old.user)?, state.directory(old.directory)?);
             let (entry, name) = match Asking::of(state, request, user, old.directory, directory) {
                 Asking::ByEntry(entry) => (Some(entry), old.name.as_str().into()),
@@ -137,7 +138,7 @@ impl Logins {
     /// Whose sign-in `handle` is, and how it has shown its first factor.
     fn first_of(&self, asker: Asker, handle: &str) -> Option<(UserId, FirstProof)> {
         match LoginHandle::parse(handle)? {
-            LoginHandle::Request(id) => self.cluster.look(|state| {
+            LoginHandle::Request(id) => self.decider.look(|state| {
                 if let Some(open) = state.open_challenges().of_request(id) {
                     return Some((open.unanswered.user?, open.first));
                 }

@@ -27,6 +27,7 @@ use watchword_core::login::attempt::{Asker, Reason};
 use watchword_core::login::browser::Browser;
 use watchword_core::state::State;
 use watchword_core::{Applied, Command};
+use watchword_keys::Keyring;
 use zeroize::Zeroizing;
 
 use crate::api_login::login_handle::LoginHandle;
@@ -36,7 +37,11 @@ pub use crate::api_login::password_renewal::PasswordPrompt;
 use crate::api_login::request::credential;
 use crate::api_login::status::status_of;
 pub use crate::api_login::status::{LoginStatus, OpenLogin, UserAction};
-use crate::{BrowserProofs, Credential, Error, Logins, PasskeyAnswer, Request};
+use crate::limit::write_rate::WriteLimits;
+use crate::{
+    Backends, BrowserProofs, Credential, Decider, Error, Factors, Limits, Logins, Observations,
+    PasskeyAnswer, Prompts, Replies, Request, Tickets,
+};
 
 /// A login that a program asks for, or an event.
 #[derive(Clone)]
@@ -86,7 +91,42 @@ pub enum UserAnswer {
     Passkey(Box<PasskeyAnswer>),
 }
 
+/// Turns API calls and the steps of a browser into sign-ins. It keeps nothing between two calls.
+pub struct ApiSignIns<'a> {
+    logins: &'a Logins,
+    decider: &'a Decider,
+    keys: &'a Keyring,
+    backends: &'a Backends,
+    write_limits: &'a WriteLimits,
+    factors: &'a Factors,
+    replies: &'a Replies,
+    tickets: &'a Tickets,
+    limits: &'a Limits,
+    prompts: &'a Prompts,
+    observations: &'a Observations,
+}
+
 impl Logins {
+    /// What the API needs, on this side.
+    pub fn api(&self) -> ApiSignIns<'_> {
+        let parts = &**self;
+        ApiSignIns {
+            logins: self,
+            decider: &parts.decider,
+            keys: &parts.node.keys,
+            backends: &parts.node.backends,
+            write_limits: &parts.node.write_limits,
+            factors: &parts.factors,
+            replies: &parts.replies,
+            tickets: &parts.tickets,
+            limits: &parts.limits,
+            prompts: &parts.prompts,
+            observations: &parts.observations,
+        }
+    }
+}
+
+impl ApiSignIns<'_> {
     /// Begins a login. A copy of the request gets the same answer, at any node.
     ///
     /// # Errors
@@ -110,12 +150,12 @@ impl Logins {
             let client = login.asker.client()?;
             Some((client, state.client(client)?.pace.rate_per_second?))
         };
-        if let Some((client, rate)) = self.cluster.look(rate) {
+        if let Some((client, rate)) = self.decider.look(rate) {
             self.write_limits.admit_api_login(client, rate)?;
         }
         let (require_user_match, proofs) = (typed.require_user_match, typed.proofs.clone());
         let caller = typed.caller.clone();
-        let Some(mut request) = self.api_request(login, credential(typed), None) else {
+        let Some(mut request) = login.request(self.decider, credential(typed), None) else {
             return Err(Error::ClientChanged);
         };
         if request.remote.is_empty() {
@@ -135,7 +175,7 @@ impl Logins {
     /// login.
     ///
     /// # Errors
-    /// As [`Logins::begin_api_login`].
+    /// As [`ApiSignIns::begin_api_login`].
     pub async fn answer_api_login(
         &self,
         login: &ApiLogin,
@@ -181,7 +221,7 @@ impl Logins {
             UserAnswer::Typed(text) => Credential::Typed(Zeroizing::new(text.as_bytes().to_vec())),
             UserAnswer::Passkey(signature) => Credential::Passkey(signature),
         };
-        let Some(mut request) = self.api_request(&login, credential, Some(&token)) else {
+        let Some(mut request) = login.request(self.decider, credential, Some(&token)) else {
             return Ok(None);
         };
         adapt(&mut request);
@@ -213,7 +253,7 @@ impl Logins {
             return Ok(status);
         };
         // One wait, and no loop: what has ended this wait could end the next one at once.
-        let change = self.waiting.end(&self.cluster, awaited);
+        let change = self.prompts.waiting.end(self.decider, awaited);
         let Ok(changed) = tokio::time::timeout_at(until, change).await else { return Ok(status) };
         changed?;
         self.find_login(asker, id).await
@@ -232,7 +272,7 @@ impl Logins {
             }
             None => return Ok(None),
         };
-        self.catch_up().await?;
+        self.decider.catch_up().await?;
         let requests = [id, self.id_after_number(id)?];
         if let Some(open) = requests.into_iter().find_map(|id| self.open_challenge_of(asker, id)) {
             let cancel = AnswerChallenge {
@@ -242,7 +282,7 @@ impl Logins {
             }
             .into();
             // If somebody has answered meanwhile, the answer counts.
-            let _decided: Applied = self.propose(cancel).await?;
+            let _decided: Applied = self.decider.propose(cancel).await?;
         }
         self.find_login(asker, id).await
     }
@@ -258,8 +298,8 @@ impl Logins {
         // Whoever cancels it again, at any node, gets the same answer.
         let id = self.keys.short_digest("cancelled", &[&login.challenge.id.0]).map(RequestId);
         let id = id.map_err(Error::Challenge)?;
-        self.catch_up().await?;
-        let decided = self.cluster.look(|state| {
+        self.decider.catch_up().await?;
+        let decided = self.decider.look(|state| {
             let (number, attempt) = state.attempts().of_request(id)?;
             Some(Decision::again(number, attempt))
         });
@@ -270,16 +310,17 @@ impl Logins {
             return Ok(None);
         }
         let username =
-            self.cluster.look(|state| state.user(login.user).map(|_| state.own_name(login.user)));
+            self.decider.look(|state| state.user(login.user).map(|_| state.own_name(login.user)));
         let Some(username) = username else { return Ok(None) };
         let program = ApiLogin::known(asker, id, username);
-        let Some(request) = self.api_request(&program, Credential::Nothing, None) else {
+        let Some(request) = program.request(self.decider, Credential::Nothing, None) else {
             return Ok(None);
         };
         let (user, challenge) = (Some(login.user), Some(login.challenge));
         let finding = Finding::Failed(Reason::Cancelled);
-        let cancel = Command::from(self.conclusion_of(&request, user, challenge, finding, None));
-        match self.propose(cancel).await? {
+        let cancel =
+            Command::from(request.conclusion(self.decider, user, challenge, finding, None));
+        match self.decider.propose(cancel).await? {
             Applied::Concluded(decision) => Ok(Some(status_of(decision))),
             // The client or the user was changed at this moment.
             _ => Err(Error::StateChanging),

@@ -7,19 +7,14 @@
 use data_encoding::{BASE64URL_NOPAD, HEXLOWER};
 use smol_str::SmolStr;
 use watchword_base::{clock, random};
-use watchword_core::id::{ChallengeId, UserId};
+use watchword_core::id::UserId;
 use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::login::attempt::Asker;
-use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::node::FOUNDER;
 use watchword_core::state::State;
-use watchword_core::time::Timestamp;
 use watchword_core::user::device::Passkey;
 
 use crate::api_login::{ApiLogin, LoginInput, LoginStatus};
-use crate::factor::passkey::{self, Assertion};
-use crate::reply::challenge::client_of;
-use crate::{BrowserProofs, Error, FirstPasskey, Logins, PasskeyQuestion};
+use crate::{ApiSignIns, BrowserProofs, Error, FirstPasskey, PasskeyQuestion};
 
 /// What a sign-in page needs to offer passkeys.
 pub struct FirstQuestion {
@@ -44,22 +39,26 @@ pub enum PasskeyStart {
     Expired,
 }
 
-impl Logins {
+impl ApiSignIns<'_> {
     /// A new question for the sign-in page of `asker`. `None`: passkeys cannot work there.
     ///
     /// # Errors
     /// When no random bytes can be drawn.
     pub fn first_question(&self, asker: Asker) -> Result<Option<FirstQuestion>, Error> {
-        let found = self.cluster.look(|state| {
+        let found = self.decider.look(|state| {
             let client = state.client(asker.client()?)?;
-            Some((self.passkey_site(state.settings())?, client.policy.passkey_alone, state.time()))
+            Some((
+                self.factors.passkey_site(state.settings())?,
+                client.policy.passkey_alone,
+                state.time(),
+            ))
         });
         let Some((site, is_enough, time)) = found else { return Ok(None) };
         let nonce: [u8; 16] = random::bytes().map_err(|error| Error::Challenge(error.into()))?;
         let expires = clock::now().max(time).plus_ms(CHALLENGE_MS_MAX);
         let name = format!("{}.{}", HEXLOWER.encode(&nonce), expires.0);
-        let id = self.first_challenge(asker, &name)?.id;
-        let challenge = self.passkey_challenge(id).map_err(Error::Challenge)?;
+        let id = self.factors.first_challenge(asker, &name)?.id;
+        let challenge = self.factors.passkey_challenge(id).map_err(Error::Challenge)?;
         let asked =
             PasskeyQuestion { site, challenge, credentials: Vec::new(), wants_verification: true };
         Ok(Some(FirstQuestion { name, asked, is_enough }))
@@ -69,7 +68,7 @@ impl Logins {
     /// `login` does not count.
     ///
     /// # Errors
-    /// As [`Logins::begin_api_login`].
+    /// As [`ApiSignIns::begin_api_login`].
     pub async fn begin_with_passkey(
         &self,
         login: &ApiLogin,
@@ -77,11 +76,11 @@ impl Logins {
         signed: FirstPasskey,
     ) -> Result<PasskeyStart, Error> {
         let owner = |state: &State| owner_of(state, user_handle, &signed.answer.credential);
-        let Some((username, held)) = self.find(owner).await? else {
+        let Some((username, held)) = self.decider.find(owner).await? else {
             return Ok(PasskeyStart::Unknown);
         };
         // Only somebody who has the passkey gets further: nobody else can cause an entry in the log.
-        if self.first_signature(login.asker, &held, &signed)?.is_none() {
+        if self.factors.first_signature(login.asker, &held, &signed)?.is_none() {
             return Ok(PasskeyStart::Expired);
         }
         let login = ApiLogin { username, ..login.clone() };
@@ -90,40 +89,6 @@ impl Logins {
             Err(Error::PasswordNeeded) => Ok(PasskeyStart::NeedsPassword(login.username)),
             status => status.map(PasskeyStart::Decided),
         }
-    }
-
-    /// The challenge that `held` has signed, and what the signature shows. `None`: the signature is
-    /// wrong, or too late.
-    pub(crate) fn first_signature(
-        &self,
-        asker: Asker,
-        held: &Passkey,
-        signed: &FirstPasskey,
-    ) -> Result<Option<(ChallengeRef, Assertion)>, Error> {
-        let challenge = self.first_challenge(asker, &signed.question)?;
-        let asked = self.passkey_challenge(challenge.id).map_err(Error::Challenge)?;
-        let site = self.cluster.look(|state| self.passkey_site(state.settings()));
-        let shown = passkey::verify(held, &signed.answer, (&asked, &site.unwrap_or_default()));
-        Ok(shown.ok().filter(|_| challenge.expires > clock::now()).map(|shown| (challenge, shown)))
-    }
-
-    /// The challenge of the question `name`. It differs for each client. It also differs after a restore
-    /// or `recover`, which may have lost the entry that closed it.
-    fn first_challenge(&self, asker: Asker, name: &str) -> Result<ChallengeRef, Error> {
-        let (cluster, founded, epoch) = self.cluster.look(|state| {
-            let nodes = state.nodes();
-            (
-                state.decider_id(),
-                nodes.get(FOUNDER).map_or(0, |node| node.admitted.0),
-                nodes.epoch(),
-            )
-        });
-        let (founded, epoch, client) =
-            (founded.to_be_bytes(), epoch.to_be_bytes(), client_of(asker));
-        let parts: [&[u8]; 5] = [&cluster.0, &founded, &epoch, &client.0, name.as_bytes()];
-        let id = self.keys.short_digest("first passkey", &parts).map_err(Error::Challenge)?;
-        let expires = name.split_once('.').and_then(|(_, expires)| expires.parse().ok());
-        Ok(ChallengeRef { id: ChallengeId(id), expires: Timestamp(expires.unwrap_or(0)) })
     }
 }
 

@@ -25,7 +25,7 @@ use crate::api_login::ApiLogin;
 use crate::api_login::directory_password::ExpiredPassword;
 use crate::observe::metrics::count_password_change;
 use crate::request::login_context::recent_decision;
-use crate::{Credential, Error, Logins, Request};
+use crate::{ApiSignIns, Credential, Error, Request};
 
 /// How long a change waits for the other requests of its user.
 const TURN_TIMEOUT: Duration = Duration::from_secs(30);
@@ -52,11 +52,11 @@ struct Renewal {
     claim: LoginClaim,
 }
 
-impl Logins {
+impl ApiSignIns<'_> {
     /// What the sign-in asks whose request was `refused`. `None`: it cannot go on with a new password.
     pub fn password_prompt(&self, login: &ApiLogin, refused: RequestId) -> Option<PasswordPrompt> {
         let Renewal { user, claim, .. } = self.renewal(login, refused)?;
-        self.cluster.look(|state| {
+        self.decider.look(|state| {
             let first = state.password_to_renew(&claim, clock::now())?;
             let is_local = matches!(first, FirstProof::Password { .. });
             Some(PasswordPrompt {
@@ -70,7 +70,7 @@ impl Logins {
     }
 
     /// Changes the password of the sign-in that was `refused`, and decides it. `sealed` is what
-    /// [`Logins::seal_expired_password`] gave. Returns the request that names the sign-in from now
+    /// [`ApiSignIns::seal_expired_password`] gave. Returns the request that names the sign-in from now
     /// on. `None`: it waits for no password, and nothing is changed.
     ///
     /// For a minute, the same password gets the same answer again, at any node.
@@ -84,15 +84,15 @@ impl Logins {
         (refused, sealed): (RequestId, Option<&str>),
         new: &str,
     ) -> Result<Option<Result<RequestId, NewPasswordError>>, Error> {
-        self.catch_up().await?;
+        self.decider.catch_up().await?;
         let Some(renewal) = self.renewal(login, refused) else { return Ok(None) };
         let (id, user) = (renewal.request.id, renewal.user);
         let name = UserName::canonical(&renewal.request.username);
         let name = name.map_err(|_| Error::StateChanging)?;
-        let turn = timeout(TURN_TIMEOUT, self.user_locks.of(&name)).await;
+        let turn = timeout(TURN_TIMEOUT, self.limits.user_locks.of(&name)).await;
         let _turn = turn.map_err(|_| Error::Timeout)?;
         let old = sealed.and_then(|sealed| self.open_expired_password(user, sealed));
-        let due = self.cluster.look(|state| state.password_to_renew(&renewal.claim, clock::now()));
+        let due = self.decider.look(|state| state.password_to_renew(&renewal.claim, clock::now()));
         let changed = match (due, &old) {
             (Some(FirstProof::Password { .. }), _) => {
                 self.replace_temporary(user, new).await?.map(Some)
@@ -122,10 +122,10 @@ impl Logins {
                 return Ok(Some(Err(error)));
             }
         };
-        let Applied::Concluded(decision) = self.propose(command).await? else {
+        let Applied::Concluded(decision) = self.decider.propose(command).await? else {
             return Err(Error::StateChanging);
         };
-        self.count(&decision);
+        self.observations.count(&decision);
         let is_changed = match decision.repeated {
             true => self.is_repetition(&renewal, old.as_ref(), new).await?,
             false => has_renewed(decision.verdict),
@@ -138,16 +138,16 @@ impl Logins {
 
     fn renewal(&self, login: &ApiLogin, refused: RequestId) -> Option<Renewal> {
         let earlier = |state: &State| Some(state.attempts().of_request(refused)?.1.clone());
-        let attempt: Attempt = self.cluster.look(earlier).filter(|it| it.asker == login.asker)?;
+        let attempt: Attempt = self.decider.look(earlier).filter(|it| it.asker == login.asker)?;
         let (user, challenge) = (attempt.user?, ChallengeRef::of_renewal(&attempt));
         // The log keeps this id, so it must not depend on the password.
         let id = RequestId(self.keys.short_digest("new password", &[&refused.0]).ok()?);
         let login = ApiLogin { id, username: attempt.username, ..login.clone() };
-        let request = self.api_request(&login, Credential::Typed(Zeroizing::default()), None)?;
+        let request = login.request(self.decider, Credential::Typed(Zeroizing::default()), None)?;
         let over = Finding::Failed(Reason::ChallengeExpired);
         let claim = LoginClaim {
-            follow_up: self.follow_up(&request, false),
-            ..self.conclusion_of(&request, Some(user), Some(challenge), over, None)
+            follow_up: request.follow_up(false),
+            ..request.conclusion(self.decider, Some(user), Some(challenge), over, None)
         };
         Some(Renewal { user, request, claim })
     }
@@ -161,14 +161,14 @@ impl Logins {
         new: &str,
     ) -> Result<bool, Error> {
         let now = clock::now();
-        let user = self.cluster.look(|state| {
+        let user = self.decider.look(|state| {
             recent_decision(state, request.id, now).filter(|it| has_renewed(it.verdict))?;
             state.user(*id).filter(|user| policy::admit(user, now, true).is_ok()).cloned()
         });
         let Some(user) = user else { return Ok(false) };
         let is_right = match (old, &user.password) {
             (Some(old), _) => self.is_directory_password(request, old, new).await?,
-            (None, Some(present)) => self.is_local_password(*id, present, new).await?,
+            (None, Some(present)) => self.factors.is_local_password(*id, present, new).await?,
             (None, None) => return Ok(false),
         };
         if !is_right {
@@ -182,10 +182,10 @@ impl Logins {
         id: UserId,
         new: &str,
     ) -> Result<Result<NewPassword, NewPasswordError>, Error> {
-        let user = self.cluster.look(|state| state.user(id).cloned());
+        let user = self.decider.look(|state| state.user(id).cloned());
         let user = user.ok_or(Error::StateChanging)?;
         let present = user.password.as_ref().ok_or(Error::StateChanging)?;
-        self.chosen_password((id, &*user), Some(present), new).await
+        self.factors.chosen_password((id, &*user), Some(present), new).await
     }
 }
 

@@ -15,55 +15,57 @@ use crate::api_login::login_handle::DirectoryPrompt;
 use crate::api_login::status::decision_of;
 use crate::api_login::{ApiLogin, LoginInput};
 use crate::reply::challenge::{ChallengeToken, Expected, PendingLogin, PromptKind, client_of};
-use crate::{Credential, Error, Logins, Outcome, Request, Requester};
+use crate::{ApiSignIns, Credential, Decider, Error, Outcome, Request, Requester};
 
-impl Logins {
+impl ApiLogin {
     /// The request of a program. `None`: its client was removed.
-    pub(crate) fn api_request(
+    pub(crate) fn request(
         &self,
-        login: &ApiLogin,
+        decider: &Decider,
         credential: Credential,
         challenge: Option<&[u8]>,
     ) -> Option<Request> {
-        let requester = self.cluster.look(|state| {
-            let client = state.client(login.asker.client()?)?;
+        let requester = decider.look(|state| {
+            let client = state.client(self.asker.client()?)?;
             Some(Requester {
-                asker: login.asker,
+                asker: self.asker,
                 revision: client.revision,
-                policy: client.policy_for(login.asker).into_owned(),
+                policy: client.policy_for(self.asker).into_owned(),
                 timeout: Duration::from_millis(client.pace.timeout_ms),
             })
         })?;
-        let mut request = Request::new(login.id, requester, login.username.clone(), credential);
+        let mut request = Request::new(self.id, requester, self.username.clone(), credential);
         request.challenge = challenge.map(Into::into);
-        request.remote = login.remote.clone();
-        request.browser = login.browser;
-        request.text = login.text.clone();
+        request.remote = self.remote.clone();
+        request.browser = self.browser;
+        request.text = self.text.clone();
         // The program has proved who it is, over TLS.
         request.is_remote_signed = true;
         request.is_signed = true;
         request.is_polling = true;
         // The adapter keeps people on their page after a typing mistake, and so does a trial.
-        request.allows_retry = matches!(login.asker, Asker::Trial(_))
-            || self.cluster.look(|state| {
-                state.client(client_of(login.asker)).is_some_and(|client| client.adfs().is_some())
+        request.allows_retry = matches!(self.asker, Asker::Trial(_))
+            || decider.look(|state| {
+                state.client(client_of(self.asker)).is_some_and(|client| client.adfs().is_some())
             });
         Some(request)
     }
+}
 
+impl ApiSignIns<'_> {
     /// Authenticates a request, unless it was decided long ago. Over RADIUS, anybody may have kept
     /// such a packet, so it is refused. A program has proved who it is, and gets the decision again
     /// for ten minutes.
     pub(super) async fn authenticate_once(&self, request: Request) -> Result<Outcome, Error> {
         let now = clock::now();
-        let long_ago = self.cluster.look(|state| {
+        let long_ago = self.decider.look(|state| {
             let (number, attempt) = state.attempts().of_request(request.id)?;
             let age = now.ms_since(attempt.time);
             (DECISION_MS..REPETITION_MS).contains(&age).then(|| decision_of(number, attempt))
         });
         match long_ago.filter(|_| !Mutant::DecideAgain.is_active()) {
-            Some(decision) => self.outcome(&request, decision, None).await,
-            None => self.authenticate(request).await,
+            Some(decision) => self.replies.outcome(&request, decision, None).await,
+            None => self.logins.authenticate(request).await,
         }
     }
 
@@ -76,11 +78,11 @@ impl Logins {
         asked: Option<DirectoryPrompt>,
     ) -> Option<ApiLogin> {
         let (token, address) =
-            ChallengeToken::open_with_address(&self.keys, client_of(login.asker), token)?;
+            ChallengeToken::open_with_address(self.keys, client_of(login.asker), token)?;
         let username = match token {
             ChallengeToken::Pending(pending) | ChallengeToken::Alias { login: pending, .. } => {
                 let user = pending.user;
-                self.cluster.look(|state| state.user(user).map(|_| state.own_name(user)))?
+                self.decider.look(|state| state.user(user).map(|_| state.own_name(user)))?
             }
             // It knows the user by the name with which the login began.
             ChallengeToken::Directory(_) => asked?.username,
@@ -97,17 +99,17 @@ impl Logins {
     ) -> Result<Option<Vec<u8>>, Error> {
         let is_event = matches!(open.unanswered.asker, Asker::Event(_));
         let Some(user) = open.unanswered.user.filter(|_| !is_event) else { return Ok(None) };
-        let cluster = self.cluster.look(|state| state.decider_id());
+        let cluster = self.decider.look(|state| state.decider_id());
         let challenge = ChallengeRef { id: open.id, expires: open.expires };
         let expected = Expected::Factor { first: open.first, prompted: PromptKind::Passcode };
         let token = ChallengeToken::Pending(PendingLogin::new(cluster, user, challenge, expected));
         let claim = &open.unanswered;
         let address = if claim.is_remote_signed { claim.remote.as_str() } else { "" };
-        self.seal_with_address(&token, client_of(claim.asker), address).map(Some)
+        self.replies.seal_with_address(&token, client_of(claim.asker), address).map(Some)
     }
 
-    pub(crate) fn pending(&self, asker: Asker, token: &[u8]) -> Option<PendingLogin> {
-        match ChallengeToken::open(&self.keys, client_of(asker), token)? {
+    pub(super) fn pending(&self, asker: Asker, token: &[u8]) -> Option<PendingLogin> {
+        match ChallengeToken::open(self.keys, client_of(asker), token)? {
             ChallengeToken::Pending(login) | ChallengeToken::Alias { login, .. } => Some(login),
             ChallengeToken::Directory(_) => None,
         }

@@ -9,9 +9,9 @@ use watchword_core::command::{ChallengeReport, LoginClaim, StartChallenge};
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::login::challenge::open_challenge::{ChallengeMethod, OpenChallenge};
 
-use crate::{Error, Logins};
+use crate::{ApiSignIns, Error};
 
-impl Logins {
+impl ApiSignIns<'_> {
     /// Continues `open` if it needs a further request. This node's state shows the result.
     #[compiled_here]
     pub(super) async fn resume(&self, open: &OpenChallenge) -> Result<(), Error> {
@@ -28,14 +28,16 @@ impl Logins {
             exempts_undelivered: open.exempts_undelivered,
             explanation: None,
         };
-        match self.propose(next.into()).await? {
+        match self.decider.propose(next.into()).await? {
             Applied::Opened(_) => {}
-            Applied::Concluded(decision) => self.count(&decision),
+            Applied::Concluded(decision) => self.observations.count(&decision),
             // The password or the client has changed, so no later poll could succeed either.
-            Applied::Stale => drop(self.answer_challenge(open, ChallengeReport::Cancelled).await?),
+            Applied::Stale => {
+                drop(self.prompts.answer_challenge(open, ChallengeReport::Cancelled).await?)
+            }
             _ => return Err(Error::UnexpectedResult),
         }
-        Ok(self.catch_up().await?)
+        Ok(self.decider.catch_up().await?)
     }
 
     fn next_request(&self, open: &OpenChallenge) -> Result<Option<LoginClaim>, Error> {

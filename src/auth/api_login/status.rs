@@ -14,7 +14,7 @@ use crate::api_login::ApiLogin;
 use crate::api_login::login_handle::{DirectoryPrompt, LoginHandle};
 use crate::out_of_band::PromptedLogin;
 use crate::reply::challenge::{ChallengeToken, Expected, PromptKind, client_of};
-use crate::{Credential, Error, Logins, Outcome, PasskeyQuestion};
+use crate::{ApiSignIns, Credential, Error, Outcome, PasskeyQuestion};
 
 /// The status of a login.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -94,7 +94,7 @@ impl UserAction {
     }
 }
 
-impl Logins {
+impl ApiSignIns<'_> {
     /// The status of the sign-in that began with request `id`. Number matching continues under another id.
     pub(super) async fn find_login(
         &self,
@@ -117,7 +117,7 @@ impl Logins {
     ) -> Result<Option<LoginStatus>, Error> {
         for is_fresh in [false, true] {
             if is_fresh {
-                self.catch_up().await?;
+                self.decider.catch_up().await?;
             }
             if let Some(open) = self.open_challenge_of(asker, id) {
                 self.resume(&open).await?;
@@ -135,7 +135,7 @@ impl Logins {
     /// Whether `id` was decided so long ago that a copy must not get the decision. Without receipts,
     /// an idempotency key leads to the same id for ever, and would let its user in for ever.
     fn is_past_repetition(&self, id: RequestId) -> bool {
-        let decided = self.cluster.look(|state| Some(state.attempts().of_request(id)?.1.time));
+        let decided = self.decider.look(|state| Some(state.attempts().of_request(id)?.1.time));
         decided.is_some_and(|time| clock::now().ms_since(time) >= REPETITION_MS)
     }
 
@@ -145,7 +145,7 @@ impl Logins {
         asker: Asker,
         id: RequestId,
     ) -> Result<Option<LoginStatus>, Error> {
-        let known = self.cluster.look(|state| {
+        let known = self.decider.look(|state| {
             let (number, attempt) = state.attempts().of_request(id)?;
             let is_its = attempt.asker == asker;
             is_its.then(|| (decision_of(number, attempt), attempt.username.clone()))
@@ -154,8 +154,8 @@ impl Logins {
         let login = ApiLogin::known(asker, id, username);
         let nothing = Credential::Typed(Zeroizing::default());
         // Without its client, nobody needs to go on.
-        let Some(request) = self.api_request(&login, nothing, None) else { return Ok(None) };
-        match self.outcome(&request, decision, None).await {
+        let Some(request) = login.request(self.decider, nothing, None) else { return Ok(None) };
+        match self.replies.outcome(&request, decision, None).await {
             Ok(Outcome::Accept { .. } | Outcome::Reject { .. }) | Err(Error::Superseded) => {
                 Ok(Some(status_of(decision)))
             }
@@ -165,7 +165,7 @@ impl Logins {
     }
 
     pub(super) fn open_challenge_of(&self, asker: Asker, id: RequestId) -> Option<OpenChallenge> {
-        self.cluster.look(|state| {
+        self.decider.look(|state| {
             let open = state.open_challenges().of_request(id)?;
             (open.unanswered.asker == asker).then(|| OpenChallenge::clone(open))
         })
@@ -182,22 +182,24 @@ impl Logins {
             ChallengeMethod::Text { is_due: true, .. } => {
                 let login = ApiLogin::known(asker, open.unanswered.request, username.clone());
                 let nothing = Credential::Typed(Zeroizing::default());
-                let request = self.api_request(&login, nothing, None);
+                let request = login.request(self.decider, nothing, None);
                 let (Some(request), Some(user)) = (request, open.unanswered.user) else {
                     return Err(Error::ClientChanged);
                 };
                 let (first, challenge) = (open.first, open.unanswered.challenge);
                 let prompted_login =
                     PromptedLogin { user, first, challenge, reply_attributes: None };
-                let outcome =
-                    self.prompt_user(&request, prompted_login, OpenedChallenge::of(open)).await?;
+                let outcome = self
+                    .prompts
+                    .prompt_user(&request, prompted_login, OpenedChallenge::of(open))
+                    .await?;
                 return self.challenge_status(asker, username, outcome);
             }
         };
         let (expires, prompt) = (open.expires, String::new());
         let user = open.unanswered.user.filter(|_| !matches!(asker, Asker::Event(_)));
         let passkeys = match user {
-            Some(user) => self.passkey_question(asker, user, open.id)?,
+            Some(user) => self.factors.passkey_question(asker, user, open.id)?,
             None => None,
         };
         let name = open.unanswered.request.to_string();
@@ -226,7 +228,7 @@ impl Logins {
         };
         let next = next()?;
         let nothing = Credential::Typed(Zeroizing::default());
-        let Some(request) = self.api_request(&next, nothing, Some(token)) else {
+        let Some(request) = next.request(self.decider, nothing, Some(token)) else {
             return Err(Error::ClientChanged);
         };
         let outcome = self.authenticate_once(request).await;
@@ -285,7 +287,7 @@ impl Logins {
                 (token, prompt.trim().to_owned(), clock::now().plus_ms(seconds * 1000))
             }
             Outcome::DirectoryChallenge { token, reply_attributes } => {
-                let seconds = self.cluster.look(|state| state.settings().challenge_seconds());
+                let seconds = self.decider.look(|state| state.settings().challenge_seconds());
                 let asked = reply_attributes
                     .map(|reply_attributes| reply_attributes.message())
                     .unwrap_or_default();
@@ -333,11 +335,11 @@ impl Logins {
                     login.cluster == state.decider_id()
                         && !state.answered_challenges().contains(login.challenge)
                 };
-                self.cluster.look(is_open).then_some(login.challenge.expires)
+                self.decider.look(is_open).then_some(login.challenge.expires)
             }
             // Only the directory knows whether it has got an answer.
             (None, Some(asked)) => {
-                let token = ChallengeToken::open(&self.keys, client_of(asker), token);
+                let token = ChallengeToken::open(self.keys, client_of(asker), token);
                 token.map(|_| asked.expires)
             }
             (None, None) => None,

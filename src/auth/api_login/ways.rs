@@ -3,15 +3,14 @@
 use watchword_base::clock;
 use watchword_core::factor::Factor;
 use watchword_core::id::UserId;
-use watchword_core::login::access::policy;
-use watchword_core::login::access::{Origin, Situation};
+use watchword_core::login::access::{Origin, Situation, policy};
 use watchword_core::login::attempt::Asker;
 use watchword_core::user::device::{Contact, Device};
 
 use crate::reply::challenge::{Expected, PendingLogin};
-use crate::{Error, Logins, PasskeyQuestion};
+use crate::{ApiSignIns, Error, PasskeyQuestion};
 
-impl Logins {
+impl ApiSignIns<'_> {
     /// The ways in which `user` can answer, as far as they work at the client.
     pub fn ways(&self, asker: Asker, user: UserId) -> Vec<&'static str> {
         let way = |device: &Device| match device.factor() {
@@ -23,7 +22,7 @@ impl Logins {
             Factor::Questions => "questions",
             Factor::Passkey => "passkey",
         };
-        self.cluster.look(|state| {
+        self.decider.look(|state| {
             let Some(client) = asker.client().and_then(|id| state.client(id)) else {
                 return Vec::new();
             };
@@ -68,7 +67,7 @@ impl Logins {
         login: Option<&PendingLogin>,
     ) -> Result<Option<PasskeyQuestion>, Error> {
         match login.filter(|login| matches!(login.expected, Expected::Factor { .. })) {
-            Some(login) => self.passkey_question(asker, login.user, login.challenge.id),
+            Some(login) => self.factors.passkey_question(asker, login.user, login.challenge.id),
             None => Ok(None),
         }
     }

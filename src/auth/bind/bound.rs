@@ -9,7 +9,7 @@ use watchword_core::login::access::evidence::Evidence;
 use watchword_core::state::State;
 
 use super::lookup::is_service_account;
-use crate::Logins;
+use crate::Binds;
 
 /// The account of an accepted bind.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,7 +35,7 @@ impl Bound {
     }
 }
 
-impl Logins {
+impl Binds {
     /// Checks one more request of a connection to `client`. Returns whether the reason for its bind still holds.
     pub fn use_bind(&self, client: ClientId, bound: &Bound) -> bool {
         let is_upheld = self.upholds_bind(client, bound);
@@ -43,7 +43,7 @@ impl Logins {
             && !bound.is_lookup_account()
             && let Some(user) = bound.user
         {
-            self.note_activity(user, clock::now());
+            self.observations.note_activity(user, clock::now());
         }
         is_upheld
     }
@@ -51,7 +51,7 @@ impl Logins {
     /// The same for an idle connection, which is no activity of its user.
     pub fn upholds_bind(&self, client: ClientId, bound: &Bound) -> bool {
         let now = clock::now();
-        let is_upheld = self.look(|state| match &bound.basis {
+        let is_upheld = self.decider.look(|state| match &bound.basis {
             BindBasis::SignIn(evidence) => state.upholds_sign_in(bound.user, evidence, now),
             BindBasis::ServiceAccount(account) => {
                 let is_listed = |client| is_service_account(state, client, account);
@@ -65,6 +65,6 @@ impl Logins {
             fork.user(user).is_some_and(|user| user.block_at(now).is_some())
                 || matches!(&bound.basis, BindBasis::SignIn(it) if fork.is_revoked(user, it.attempt))
         };
-        !self.alone().is_some_and(|alone| alone.look(is_reported))
+        !self.decider.alone().is_some_and(|alone| alone.look(is_reported))
     }
 }

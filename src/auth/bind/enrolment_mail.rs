@@ -15,7 +15,7 @@ use watchword_core::state::State;
 use watchword_delivery::Message;
 
 use crate::out_of_band::application;
-use crate::{Logins, refusal_letter};
+use crate::{Binds, refusal_letter};
 
 /// How often a node mails one user at most.
 const MAIL_INTERVAL: Duration = Duration::from_secs(3_600);
@@ -36,10 +36,10 @@ impl Default for EnrolmentMails {
     }
 }
 
-impl Logins {
+impl Binds {
     /// Sends the mail about the refusal with the number `attempt`, if it is due.
     pub(super) fn mail_portal_link(&self, attempt: u64) {
-        let state = self.cluster.state();
+        let state = self.decider.state();
         let Some(refusal) = state.attempts().get(attempt) else { return };
         let (Some(user), Asker::Client(_)) = (refusal.user, refusal.asker) else { return };
         let mail = match mail(&state, user, refusal.asker) {
@@ -55,7 +55,7 @@ impl Logins {
                 });
             }
         };
-        if !self.binds.enrolment_mails.0.admits(user, clock::monotonic())
+        if !self.memory.enrolment_mails.0.admits(user, clock::monotonic())
             || is_repeated(&state, attempt, refusal)
         {
             return;

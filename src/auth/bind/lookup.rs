@@ -27,7 +27,7 @@ use super::bound::BindBasis;
 use super::{BindContext, BindOutcome, Bound, own_directory};
 use crate::factor::credential_split::password_forms;
 use crate::observe::metrics::LOOKUP_BINDS;
-use crate::{Error, Logins, Request};
+use crate::{Binds, Error, Request};
 
 /// After this many wrong passwords, the binds of an account take turns.
 const FREE_GUESSES: u32 = 5;
@@ -75,7 +75,7 @@ impl LookupGuesses {
     }
 }
 
-impl Logins {
+impl Binds {
     /// The lookup account that `name` means, in any spelling: in `directory`, or else among
     /// Watchword's own users. `None`: it means no single account.
     ///
@@ -88,10 +88,10 @@ impl Logins {
         name: &str,
     ) -> Result<Option<LookupAccount>, Error> {
         let Some(id) = directory else {
-            let user = self.cluster.look(|state| own_directory::login_name(state, name)?.1);
+            let user = self.decider.look(|state| own_directory::login_name(state, name)?.1);
             return Ok(user.map(LookupAccount::User));
         };
-        let directory = self.cluster.look(|state| state.directory(id).cloned());
+        let directory = self.decider.look(|state| state.directory(id).cloned());
         let directory = directory.ok_or(Error::ClientChanged)?;
         Ok(self.backends.directories.lookup_account(id, &directory, name).await?)
     }
@@ -99,7 +99,7 @@ impl Logins {
     /// Whether `user` binds as a lookup account.
     pub(super) fn is_lookup_user(&self, context: &BindContext, user: UserId) -> bool {
         let account = LookupAccount::User(user);
-        self.cluster.look(|state| is_exempt(state, context, &account))
+        self.decider.look(|state| is_exempt(state, context, &account))
     }
 
     /// Decides the bind of a lookup account in the directory, whose name is `dn` now.
@@ -111,12 +111,12 @@ impl Logins {
         prepared: PreparedBind,
     ) -> Result<BindOutcome, Error> {
         let turn = self.admit_lookup(context, request, &account, &dn).await?;
-        if let Some(reason) = self.cluster.look(|state| denial(state, &account)) {
+        if let Some(reason) = self.decider.look(|state| denial(state, &account)) {
             return self.refuse_lookup(context, request, reason, None).await;
         }
         let reply = prepared.bind(&dn, request.credential.typed(), &context.message).await;
         let BindReply { answer, result, connection } =
-            reply.map_err(|error| self.directory_failed(error))?;
+            reply.map_err(|error| self.observations.directory_failed(error))?;
         request.trace_step(format_args!("directory response: {answer}"));
         let reason = match answer {
             Answer::Right => {
@@ -131,7 +131,7 @@ impl Logins {
                 Reason::PasswordWrong
             }
         };
-        self.binds.lookup_guesses.note_wrong(&dn, turn).await;
+        self.memory.lookup_guesses.note_wrong(&dn, turn).await;
         self.refuse_lookup(context, request, reason, Some((answer, result))).await
     }
 
@@ -143,11 +143,11 @@ impl Logins {
         user: UserId,
     ) -> Result<BindOutcome, Error> {
         let account = LookupAccount::User(user);
-        let dn = self.cluster.look(|state| own_directory::user_dn(state, user));
+        let dn = self.decider.look(|state| own_directory::user_dn(state, user));
         let turn = self.admit_lookup(context, request, &account, &dn).await?;
         let is_right = self.is_password(user, request).await?;
         let wrong = (!is_right).then_some(Reason::PasswordWrong);
-        let Some(reason) = self.cluster.look(|state| denial(state, &account)).or(wrong) else {
+        let Some(reason) = self.decider.look(|state| denial(state, &account)).or(wrong) else {
             request.trace_step(format_args!("the password is correct"));
             count(context, "accepted");
             return context.accepted(
@@ -156,7 +156,7 @@ impl Logins {
                 None,
             );
         };
-        self.binds.lookup_guesses.note_wrong(&dn, turn).await;
+        self.memory.lookup_guesses.note_wrong(&dn, turn).await;
         self.refuse_lookup(context, request, reason, None).await
     }
 
@@ -170,15 +170,15 @@ impl Logins {
         dn: &str,
     ) -> Result<Option<OwnedMutexGuard<()>>, Error> {
         request.trace_step(format_args!("{dn} is a service account; no second factor required"));
-        let turn = timeout_at(context.until, self.binds.lookup_guesses.turn(dn)).await;
+        let turn = timeout_at(context.until, self.memory.lookup_guesses.turn(dn)).await;
         let turn = turn.map_err(|_| Error::Timeout)?;
-        self.catch_up().await?;
-        if self.cluster.is_fork() && self.has_news_of(context, account) {
+        self.decider.catch_up().await?;
+        if self.decider.is_fork() && self.has_news_of(context, account) {
             let reason = "the site is in offline mode, and the service account was modified after the site \
              went offline";
             return Err(Error::NodeUnfit(reason.to_owned()));
         }
-        match self.cluster.look(|state| is_exempt(state, context, account)) {
+        match self.decider.look(|state| is_exempt(state, context, account)) {
             true => Ok(turn),
             false => Err(Error::ClientChanged),
         }
@@ -193,11 +193,11 @@ impl Logins {
         let standing = |state: &State| {
             (is_exempt(state, context, account), denial(state, account), password(state))
         };
-        self.cluster.look(standing) != self.cluster.replica().look(standing)
+        self.decider.look(standing) != self.decider.replica().look(standing)
     }
 
     async fn is_password(&self, id: UserId, request: &Request) -> Result<bool, Error> {
-        let (user, seconds) = self.cluster.look(|state| {
+        let (user, seconds) = self.decider.look(|state| {
             (state.user(id).cloned(), state.settings().password_remembered_seconds())
         });
         let Some(password) = user.as_ref().and_then(|user| user.password.as_ref()) else {
@@ -224,11 +224,11 @@ impl Logins {
         said: Option<(Answer, Option<BindResult>)>,
     ) -> Result<BindOutcome, Error> {
         count(context, "refused");
-        let claim = self.conclusion_of(request, None, None, Finding::Failed(reason), None);
-        let login = match self.propose_refusal(claim).await? {
+        let claim = request.conclusion(&self.decider, None, None, Finding::Failed(reason), None);
+        let login = match self.limits.propose_refusal(claim).await? {
             Applied::Concluded(decision) => {
-                self.count(&decision);
-                Some(self.outcome(request, decision, None).await?)
+                self.observations.count(&decision);
+                Some(self.replies.outcome(request, decision, None).await?)
             }
             // The client was changed meanwhile. The bind is refused all the same.
             _ => None,

@@ -30,6 +30,7 @@ use watchword_core::login::attempt::{Asker, Reason};
 use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_directory::{BindAccount, BindMessage, DirectoryConnection};
+use watchword_keys::Keyring;
 use zeroize::Zeroizing;
 
 use self::bound::BindBasis;
@@ -39,7 +40,10 @@ use self::lookup::LookupGuesses;
 use self::refusal::RefusalForms;
 use self::state::{BindState, DirectoryBind, Subject};
 use crate::examine::bind_person::Identity;
-use crate::{Credential, Error, Logins, Outcome, Request, Requester, Trace};
+use crate::{
+    Backends, Credential, Decider, Error, Limits, Logins, Observations, Outcome,
+    PasswordVerifierPool, Replies, Request, Requester, Trace, Verifier,
+};
 
 const SUCCESS: u32 = 0;
 
@@ -152,17 +156,54 @@ impl BindContext {
     }
 }
 
+/// Turns LDAP binds into sign-ins.
+pub struct Binds {
+    /// The state that has the applications.
+    pub decider: Decider,
+    /// Where a front notes what it sees.
+    pub observations: Arc<Observations>,
+    logins: Logins,
+    keys: Arc<Keyring>,
+    backends: Backends,
+    passwords: PasswordVerifierPool,
+    replies: Arc<Replies>,
+    limits: Arc<Limits>,
+    verifier: Arc<Verifier>,
+    memory: Arc<BindMemory>,
+}
+
 impl Logins {
+    /// What the LDAP front needs.
+    pub fn binds(&self) -> Arc<Binds> {
+        Arc::new(Binds {
+            decider: self.decider.clone(),
+            observations: self.observations.clone(),
+            logins: self.clone(),
+            keys: self.node.keys.clone(),
+            backends: self.node.backends.clone(),
+            passwords: self.node.passwords.clone(),
+            replies: self.replies.clone(),
+            limits: self.limits.clone(),
+            verifier: self.verifier.clone(),
+            memory: self.node.bind_memory.clone(),
+        })
+    }
+}
+
+impl Binds {
     /// Decides a bind, within its client's time-out.
     ///
     /// # Errors
     /// When nothing could be decided. That is not a refusal: the application should ask another
     /// node.
     #[compiled_here]
-    pub async fn bind(&self, bind: BindRequest) -> Result<BindOutcome, Error> {
+    pub async fn bind(self: &Arc<Self>, bind: BindRequest) -> Result<BindOutcome, Error> {
         // A wrong password must count, even if the application leaves at once.
-        let logins = self.for_client(bind.client);
-        let deciding = tokio::spawn(async move { logins.decide_bind(bind).await });
+        let side = match self.logins.fork_for(bind.client) {
+            Some(fork) => fork.binds(),
+            None => self.clone(),
+        };
+        let deciding = tokio::spawn(async move { side.decide_bind(bind).await });
         deciding.await.map_err(|_| Error::UnexpectedResult)?
     }
 
@@ -175,10 +216,10 @@ impl Logins {
         &self,
         client: ClientId,
     ) -> Result<Option<DirectoryConnection>, Error> {
-        let directory = self.cluster.look(|state| Some(directory_of(state, state.client(client)?)));
+        let directory = self.decider.look(|state| Some(directory_of(state, state.client(client)?)));
         let Some((id, directory)) = directory.ok_or(Error::ClientChanged)? else { return Ok(None) };
         let connected = self.backends.directories.connect(id, &directory).await;
-        connected.map(Some).map_err(|error| self.directory_failed(error))
+        connected.map(Some).map_err(|error| self.observations.directory_failed(error))
     }
 
     /// The user whom a bind with `name` at this revision of `client` would sign in. It checks no password.
@@ -195,18 +236,19 @@ impl Logins {
         let context =
             self.bind_context(&BindRequest::new(client, revision, name, Zeroizing::default()))?;
         let Some((id, directory)) = &context.directory else {
-            let named = self.cluster.look(|state| own_directory::login_name(state, name));
+            let named = self.decider.look(|state| own_directory::login_name(state, name));
             return Ok(named.and_then(|(_, user)| user));
         };
         let lookups = context.lookup_accounts();
         let preparing = self.backends.directories.prepare_bind(*id, directory, name, lookups, None);
         let prepared = timeout_at(context.until, preparing).await.map_err(|_| Error::Timeout)?;
-        let (account, prepared) = prepared.map_err(|error| self.directory_failed(error))?;
+        let (account, prepared) =
+            prepared.map_err(|error| self.observations.directory_failed(error))?;
         let BindAccount::Person(person) = account else { return Ok(None) };
         let request = login_request(&context, name, Zeroizing::default(), None, None)?;
         let entry =
             DirectoryBind::new((*id, directory.revision), person, context.message, prepared);
-        Ok(match self.identity(&request, &entry) {
+        Ok(match self.verifier.identity(&request, &entry) {
             Identity::User(user) => Some(user),
             Identity::Unknown | Identity::Unclear => None,
         })
@@ -217,7 +259,7 @@ impl Logins {
         let BindRequest { name, password, peer, connection, test, .. } = bind;
         let mut request = login_request(&context, &name, password, peer, test)?;
         let subject = match context.directory.clone() {
-            None => match self.cluster.look(|state| own_directory::login_name(state, &name)) {
+            None => match self.decider.look(|state| own_directory::login_name(state, &name)) {
                 Some((_, Some(user))) if self.is_lookup_user(&context, user) => {
                     return self.bind_lookup_user(&context, &request, user).await;
                 }
@@ -234,7 +276,8 @@ impl Logins {
                     directories.prepare_bind(id, &directory, &name, lookups, connection);
                 let prepared = timeout_at(context.until, preparing).await;
                 let prepared = prepared.map_err(|_| Error::Timeout)?;
-                let (account, prepared) = prepared.map_err(|error| self.directory_failed(error))?;
+                let (account, prepared) =
+                    prepared.map_err(|error| self.observations.directory_failed(error))?;
                 context.is_windows = prepared.is_windows();
                 match account {
                     BindAccount::Lookup { account, dn } => {
@@ -246,8 +289,8 @@ impl Logins {
                         request.trace_step(format_args!("the username resolves to {}", person.dn));
                         let bind = DirectoryBind::new(directory, person, message.clone(), prepared);
                         // The entry may belong to a user of whom this node has not heard yet.
-                        if !matches!(self.identity(&request, &bind), Identity::User(_)) {
-                            self.catch_up().await?;
+                        if !matches!(self.verifier.identity(&request, &bind), Identity::User(_)) {
+                            self.decider.catch_up().await?;
                         }
                         Subject::Entry(Box::new(bind))
                     }
@@ -273,13 +316,13 @@ impl Logins {
         let accepted = |user: Option<UserId>, login| {
             let dn = match (state.directory(), user) {
                 (Some(bind), _) => bind.person.dn.clone(),
-                (None, Some(user)) => self.cluster.look(|it| own_directory::user_dn(it, user)),
+                (None, Some(user)) => self.decider.look(|it| own_directory::user_dn(it, user)),
                 (None, None) => return Err(Error::UnexpectedResult),
             };
             let held = state.directory().and_then(DirectoryBind::release);
             let evidence = match login {
                 Some(Outcome::Accept { attempt, .. }) if !is_test => {
-                    self.cluster.look(|it| it.evidence_of(attempt)).ok_or(Error::ClientChanged)?
+                    self.decider.look(|it| it.evidence_of(attempt)).ok_or(Error::ClientChanged)?
                 }
                 _ => Evidence::missing(context.id, SecondFactor::Any, clock::now()),
             };
@@ -289,11 +332,11 @@ impl Logins {
         let decided = tokio::select! {
             biased;
             () = state.password_was_right(), if Mutant::ReleaseBindEarly.is_active() => {
-                return accepted(self.cluster.look(|it| it.named(&username).map(|(id, _)| id)), None);
+                return accepted(self.decider.look(|it| it.named(&username).map(|(id, _)| id)), None);
             }
-            decided = self.authenticate(request) => decided,
+            decided = self.logins.authenticate(request) => decided,
         };
-        let user_of = |attempt| self.cluster.look(|it| it.attempts().get(attempt)?.user);
+        let user_of = |attempt| self.decider.look(|it| it.attempts().get(attempt)?.user);
         let said = state.directory().and_then(DirectoryBind::answer);
         match decided {
             Ok(login @ Outcome::Accept { attempt, .. }) => accepted(user_of(attempt), Some(login)),
@@ -304,7 +347,9 @@ impl Logins {
                 self.refuse_bind(context, reason, said, Some(login))
             }
             // The node works. If the application asked another one, the user would be asked again.
-            Err(Error::Unanswered | Error::Timeout) if state.is_asked() && self.is_ready() => {
+            Err(Error::Unanswered | Error::Timeout)
+                if state.is_asked() && self.decider.is_ready() =>
+            {
                 self.refuse_bind(context, Reason::Unanswered, said, None)
             }
             Ok(Outcome::Challenge { .. } | Outcome::DirectoryChallenge { .. }) => {
@@ -317,7 +362,7 @@ impl Logins {
     fn bind_context(&self, bind: &BindRequest) -> Result<BindContext, Error> {
         let id = u32::try_from(bind.message_id).map_err(|_| Error::UnexpectedResult)?;
         let message = BindMessage { id, controls: bind.controls.clone() };
-        self.cluster.look(|state| {
+        self.decider.look(|state| {
             let client = state.client(bind.client).filter(|client| client.ldap().is_some());
             let client = client.filter(|client| client.accepts_revision(bind.revision));
             let client = client.ok_or(Error::ClientChanged)?.clone();

@@ -12,7 +12,7 @@ use watchword_core::login::attempt::Reason;
 use watchword_directory::{Answer, BindResult};
 
 use super::{BindContext, BindOutcome};
-use crate::{Error, Logins, Outcome};
+use crate::{Binds, Error, Outcome};
 
 const INVALID_CREDENTIALS: u32 = 49;
 /// What Active Directory says to a wrong password. Applications look for `data 52e`.
@@ -49,7 +49,7 @@ impl RefusalForms {
     }
 }
 
-impl Logins {
+impl Binds {
     /// Refuses a bind for `reason`. `said` is the directory's answer, if it was asked.
     ///
     /// # Errors
@@ -69,7 +69,7 @@ impl Logins {
             Some((Answer::Wrong, result)) => result,
             Some(_) | None => None,
         };
-        let RefusalForm { text, controls, .. } = self.binds.refusal_forms.of(context, wrong);
+        let RefusalForm { text, controls, .. } = self.memory.refusal_forms.of(context, wrong);
         let tells = context.client.ldap().is_some_and(|ldap| ldap.tell_reasons);
         let text = if tells { with_reason(&text, reason) } else { text };
         let response = context.message.response(INVALID_CREDENTIALS, &text, &controls);

@@ -8,7 +8,7 @@ const EAP_ROUND: u8 = 2;
 /// A request of another node. Only the part that answers it can read its content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PeerRequest<'a> {
-    /// Asks a deputy for a note; see [`Logins::answer_note`](crate::Logins::answer_note).
+    /// Asks a deputy for a note; see [`crate::Deputy::answer_note`].
     Note(&'a [u8]),
     /// A round of EAP, for the node that holds its handshake.
     EapRound(&'a [u8]),

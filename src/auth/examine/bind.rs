@@ -14,9 +14,9 @@ use crate::examine::password_reading::PasswordReadings;
 use crate::examine::refusal::failed;
 use crate::examine::unknown_user::proven;
 use crate::request::login_context::LoginContext;
-use crate::{Credential, Error, Logins, Request};
+use crate::{Credential, Error, Request, Verifier};
 
-impl Logins {
+impl Verifier {
     /// Ends the examination of a bind whose person is not `named`, the user whom the request's name
     /// has found.
     pub(super) async fn examine_bind_name(
@@ -65,7 +65,7 @@ impl Logins {
             self.read_for_directory(context, typed)?;
         let begun = clock::monotonic();
         let mut answer = bind.check(&split.password).await?;
-        self.speedometer.directories.note(bind.directory, begun);
+        self.observations.speedometer.directories.note(bind.directory, begun);
         if answer == Answer::Wrong
             && let Some(second) = second
         {

@@ -14,7 +14,7 @@ use watchword_directory::{BindPerson, EntryRef};
 
 use crate::bind::state::{DirectoryBind, Subject};
 use crate::examine::linked_user::{Asking, has_whole_name};
-use crate::{Error, Logins, Request};
+use crate::{Error, Request, Verifier};
 
 /// Who a person of the directory is here.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,10 +27,10 @@ pub(crate) enum Identity {
     Unclear,
 }
 
-impl Logins {
+impl Verifier {
     /// Who the person of `bind` is, by this node's state.
     pub(crate) fn identity(&self, request: &Request, bind: &DirectoryBind) -> Identity {
-        self.cluster.look(|state| identity(state, request, bind))
+        self.decider.look(|state| identity(state, request, bind))
     }
 
     /// Gives the login of a bind the name that its person has now. Returns whether that is a new
@@ -48,7 +48,7 @@ impl Logins {
             Subject::Entry(_) | Subject::Own => return Err(Error::ClientChanged),
         };
         let BindPerson { own_names, all_names, .. } = &bind.person;
-        let name = self.cluster.look(|state| {
+        let name = self.decider.look(|state| {
             state.directory(bind.directory).filter(|it| it.revision == bind.revision)?;
             Some(match identity(state, request, bind) {
                 Identity::User(id) => Some(state.own_name(id)),

@@ -4,17 +4,15 @@ use watchword_core::client::Source;
 use watchword_core::command::{Finding, FirstProof, Proof};
 use watchword_core::id::{DeviceId, DirectoryId};
 use watchword_core::login::attempt::Reason;
-use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::state::State;
 use watchword_directory::{AccountQuestion, AccountStatus};
 
 use crate::examine::Examination;
 use crate::examine::linked_user::{Asking, name_at};
-use crate::factor::passkey::Assertion;
 use crate::request::login_context::LoginContext;
-use crate::{Error, FirstPasskey, Logins};
+use crate::{Error, FirstPasskey, Verifier};
 
-impl Logins {
+impl Verifier {
     /// Examines a passkey that comes without a password.
     ///
     /// # Errors
@@ -25,14 +23,14 @@ impl Logins {
         signed: &FirstPasskey,
     ) -> Result<Examination, Error> {
         let (device, challenge, shown) =
-            self.signature_of(context, signed)?.ok_or(Error::PasswordNeeded)?;
+            self.factors.signature_of(context, signed)?.ok_or(Error::PasswordNeeded)?;
         let conclude = |finding| Examination::Conclude {
             user: Some(context.id),
             challenge: Some(challenge),
             finding,
             reply_attributes: None,
         };
-        if self.is_answered(challenge) {
+        if self.factors.is_answered(challenge) {
             return Ok(conclude(Finding::Failed(Reason::ChallengeAnswered)));
         }
         if shown.has_become_synced
@@ -78,36 +76,12 @@ impl Logins {
         first: FirstProof,
     ) -> Result<Option<Examination>, Error> {
         let Some(signed) = &context.request.proofs.passkey else { return Ok(None) };
-        match self.signature_of(context, signed)? {
-            Some((_, challenge, _)) if !self.is_answered(challenge) => {
+        match self.factors.signature_of(context, signed)? {
+            Some((_, challenge, _)) if !self.factors.is_answered(challenge) => {
                 self.examine_passkey(context, first, challenge, &signed.answer).await.map(Some)
             }
             Some(_) | None => Ok(None),
         }
-    }
-
-    /// Whether the request has a signature of one of the user's passkeys that was not used yet.
-    pub(crate) fn has_fresh_passkey(&self, context: &LoginContext<'_>) -> Result<bool, Error> {
-        let Some(signed) = &context.request.proofs.passkey else { return Ok(false) };
-        let shown = self.signature_of(context, signed)?;
-        Ok(shown.is_some_and(|(_, challenge, _)| !self.is_answered(challenge)))
-    }
-
-    /// The passkey that has signed, if it is the user's and the client takes it.
-    fn signature_of(
-        &self,
-        context: &LoginContext<'_>,
-        signed: &FirstPasskey,
-    ) -> Result<Option<(DeviceId, ChallengeRef, Assertion)>, Error> {
-        let Some((device, held)) = context.passkey(&signed.answer.credential) else {
-            return Ok(None);
-        };
-        let shown = self.first_signature(context.request.asker, held, signed)?;
-        Ok(shown.map(|(challenge, shown)| (device, challenge, shown)))
-    }
-
-    fn is_answered(&self, challenge: ChallengeRef) -> bool {
-        self.cluster.look(|state| state.answered_challenges().contains(challenge))
     }
 
     /// What a directory says about the owner of `passkey`, and the directory's revision. `None`: the
@@ -126,7 +100,7 @@ impl Logins {
         let asking = |state: &State| {
             (Asking::of(state, request, user, id, directory), state.shares_name(context.id))
         };
-        let entry = match self.cluster.look(asking) {
+        let entry = match self.decider.look(asking) {
             (Asking::ByEntry(entry), _) => Some(entry),
             (Asking::ByName, false) => None,
             // Directories are asked without the domain, so this one may mean somebody else.

@@ -16,9 +16,9 @@ use crate::reply::challenge::{
     ChallengeToken, Expected, PendingLogin, PromptKind, challenged_client,
 };
 use crate::request::login_context::LoginContext;
-use crate::{Credential, Error, Logins, PasskeyAnswer};
+use crate::{Credential, Error, PasskeyAnswer, Verifier};
 
-impl Logins {
+impl Verifier {
     /// Examines the answer to a challenge. The token says how the first factor was shown.
     pub(super) async fn examine_answer(
         &self,
@@ -65,7 +65,7 @@ impl Logins {
         // This same login may have answered the challenge: it was accepted, but its client has not
         // got the reply.
         let is_again = context.previous_proof.is_some();
-        if guesses && !is_again && self.cluster.look(is_answered) {
+        if guesses && !is_again && self.decider.look(is_answered) {
             return Ok(failed(Some(context.id), Reason::ChallengeAnswered));
         }
         let (first, prompted) = match expected {
@@ -82,7 +82,7 @@ impl Logins {
             && !is_again
             && !Mutant::AcceptExpiredChallenge.is_active();
         let reply_attributes = match reply {
-            Some(request) if !has_expired => self.held_attributes(request).await?,
+            Some(request) if !has_expired => self.replies.held_attributes(request).await?,
             _ => None,
         };
         let is_lost = reply.is_some() && reply_attributes.is_none();
@@ -120,8 +120,8 @@ impl Logins {
         signature: &PasskeyAnswer,
     ) -> Result<Examination, Error> {
         let request = context.request;
-        let asked = self.passkey_challenge(challenge.id).map_err(Error::Challenge)?;
-        let site = self.passkey_site(&context.settings).unwrap_or_default();
+        let asked = self.factors.passkey_challenge(challenge.id).map_err(Error::Challenge)?;
+        let site = self.factors.passkey_site(&context.settings).unwrap_or_default();
         let held = context.passkey(&signature.credential);
         let shown = held.map(|(id, held)| (id, passkey::verify(held, signature, (&asked, &site))));
         let needs_pin = context.user.pin.is_some();

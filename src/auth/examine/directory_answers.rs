@@ -8,13 +8,14 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 
 use smol_str::SmolStr;
 use watchword_base::clock;
+use watchword_core::command::LearnServer;
 use watchword_core::directory::Directory;
 use watchword_core::id::DirectoryId;
 use watchword_core::user::name::UserName;
 use watchword_directory::{Answer, EntryRef, Question, Reply};
 use zeroize::Zeroizing;
 
-use crate::{Error, Logins, Request};
+use crate::{Error, Request, Verifier};
 
 /// The answers to one request so far, and the name that the client has sent.
 #[derive(Default)]
@@ -78,7 +79,7 @@ impl DirectoryAnswers {
     }
 }
 
-impl Logins {
+impl Verifier {
     /// Asks a directory, unless it has answered the same question for this request before.
     pub(crate) async fn ask_directory(
         &self,
@@ -92,13 +93,13 @@ impl Logins {
             return Ok(reply);
         }
         let directories = &self.backends.directories;
-        if !self.cluster.look(|state| directories.follows(state)) {
-            directories.follow(&self.cluster.state());
+        if !self.decider.look(|state| directories.follows(state)) {
+            directories.follow(&self.decider.state());
         }
         let begun = clock::monotonic();
         let reply = directories.check(id, directory, question).await?;
-        self.speedometer.directories.note(id, begun);
-        self.recent_errors.clear_directory(&directory.name);
+        self.observations.speedometer.directories.note(id, begun);
+        self.observations.recent_errors.clear_directory(&directory.name);
         self.learn_server(id, revision, reply.signs);
         let password = password.map(|password| Zeroizing::new(password.to_vec()));
         let cached = CachedAnswer {
@@ -110,5 +111,18 @@ impl Logins {
         };
         request.directory_answers.keep(cached);
         Ok(reply)
+    }
+
+    /// Records that a directory's server signs its replies, so that all nodes demand signatures. No
+    /// login waits for this.
+    pub(crate) fn learn_server(&self, directory: DirectoryId, revision: u64, server: Option<u8>) {
+        let Some(server) = server.filter(|_| !self.decider.is_fork()) else { return };
+        let cluster = self.decider.clone();
+        tokio::spawn(async move {
+            let learn = LearnServer { directory, revision, server }.into();
+            if let Err(error) = cluster.propose_once(learn).await {
+                tracing::warn!(%directory, %error, "cannot record that a server of the directory signs its replies");
+            }
+        });
     }
 }

@@ -11,9 +11,9 @@ use watchword_core::user::recovery::AccessPass;
 
 use crate::reply::challenge::{ChallengeToken, challenged_client};
 use crate::request::login_context::LoginContext;
-use crate::{Credential, Error, Logins};
+use crate::{Credential, Error, Verifier};
 
-impl Logins {
+impl Verifier {
     /// Finds out which locks do not apply to this request.
     pub(super) fn note_entrance(&self, context: &LoginContext<'_>) -> Result<(), Error> {
         let LoginContext { request, user, .. } = context;
@@ -30,7 +30,7 @@ impl Logins {
                 matches!(token, Some(ChallengeToken::Pending(_) | ChallengeToken::Alias { .. }));
             is_ours || (request.challenge.is_none() && request.first_shown.is_some())
         };
-        request.observed().entrance = if self.has_fresh_passkey(context)? {
+        request.observed().entrance = if self.factors.has_fresh_passkey(context)? {
             if request.passkey_alone().is_some() {
                 Entrance::Proven
             } else {

@@ -12,9 +12,9 @@ use watchword_core::login::attempt::Reason;
 use watchword_directory::{Answer, Reply, changes_passwords};
 
 use crate::request::login_context::LoginContext;
-use crate::{Logins, Request};
+use crate::{Request, Verifier};
 
-impl Logins {
+impl Verifier {
     /// What a directory's `reply` means for the login, and its proof if that is a right password.
     pub(super) fn directory_finding(
         &self,
@@ -51,7 +51,7 @@ impl Logins {
         first: FirstProof,
     ) -> Option<Reason> {
         let LoginContext { request, id, user, .. } = context;
-        let reason = self.cluster.look(|state| state.password_expiry(*id, first))?;
+        let reason = self.decider.look(|state| state.password_expiry(*id, first))?;
         request.trace_step(format_args!(
             "primary authentication: the password is correct, but cannot be used: {reason}"
         ));
@@ -67,10 +67,10 @@ impl Logins {
         first: FirstProof,
     ) -> bool {
         !context.user.devices.is_empty()
-            && self.cluster.look(|state| state.password_expiry(context.id, first)).is_some()
+            && self.decider.look(|state| state.password_expiry(context.id, first)).is_some()
     }
 
     fn renews_passwords(&self, request: &Request) -> bool {
-        request.asker.is_login() && self.cluster.look(|state| state.is_at_pages(request.asker))
+        request.asker.is_login() && self.decider.look(|state| state.is_at_pages(request.asker))
     }
 }

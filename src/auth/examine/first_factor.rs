@@ -15,17 +15,16 @@ use watchword_core::user::name::UserName;
 use watchword_directory::{Answer, Continuation, Question, RelayedReply, Reply};
 use watchword_keys::Owner;
 
-use crate::examine::Examination;
 use crate::examine::linked_user::{Asking, has_whole_name, name_at};
-use crate::examine::password_change;
 use crate::examine::password_reading::PasswordReadings;
 use crate::examine::refusal::failed;
+use crate::examine::{Examination, password_change};
 use crate::factor::credential_split::{CredentialSplit, password_forms, splits};
 use crate::reply::challenge::DirectoryToken;
 use crate::request::login_context::LoginContext;
-use crate::{Credential, Error, Logins};
+use crate::{Credential, Error, Verifier};
 
-impl Logins {
+impl Verifier {
     /// Checks the first factor. The first source that knows the user decides.
     pub(super) async fn examine_first_factor(
         &self,
@@ -118,14 +117,14 @@ impl Logins {
     ) -> Result<Option<Examination>, Error> {
         let LoginContext { request, user, .. } = context;
         let Some(directory) = context.directory(id) else { return Ok(Some(Examination::Stale)) };
-        if self.cluster.look(|state| password_change::is_unsolicited(state, context, directory)) {
+        if self.decider.look(|state| password_change::is_unsolicited(state, context, directory)) {
             request.trace_step(format_args!(
                 "primary authentication: the request changes a password that has not expired"
             ));
             return self.conclude_wrong(context, None, Reason::PasswordUncheckable).await.map(Some);
         }
         let (entry, means_user) =
-            match self.cluster.look(|state| Asking::of(state, request, user, id, directory)) {
+            match self.decider.look(|state| Asking::of(state, request, user, id, directory)) {
                 Asking::ByEntry(entry) => (Some(entry), true),
                 Asking::Never => (None, false),
                 Asking::ByWholeName => {
@@ -136,7 +135,7 @@ impl Logins {
                 // Directories are asked without the domain, so this one may mean somebody else.
                 Asking::ByName => {
                     let is_clear = continuation.is_some()
-                        || !self.cluster.look(|state| state.shares_name(context.id));
+                        || !self.decider.look(|state| state.shares_name(context.id));
                     (None, is_clear || self.directory_means_user(context, id, directory).await?)
                 }
             };
@@ -208,7 +207,9 @@ impl Logins {
                     self.examine_second_factor(context, first, None, passcode).await?;
                 Some(examination.with_accept_attributes(reply_attributes))
             }
-            Answer::Wrong | Answer::Refused(_) if self.copy_was_checked(request).await? => {
+            Answer::Wrong | Answer::Refused(_)
+                if self.retries.copy_was_checked(request).await? =>
+            {
                 Some(Examination::Stale)
             }
             Answer::Wrong | Answer::Unanswered => {
@@ -241,7 +242,7 @@ impl Logins {
         }
         let mut names = identity.into_iter().chain([&*context.request.username]);
         let foreign =
-            self.cluster.look(|state| names.find(|name| !state.has_domain_of(context.id, name)));
+            self.decider.look(|state| names.find(|name| !state.has_domain_of(context.id, name)));
         if let Some(name) = foreign {
             context.request.trace_step(format_args!(
                 "the domain of {name} is not known to be this user's; if it is, add it to user.realms"
@@ -262,7 +263,7 @@ impl Logins {
         let means = |state: &State| {
             names.iter().any(|name| state.find_user_of_entry(name) == Ok(Some(context.id)))
         };
-        Ok(self.cluster.look(means))
+        Ok(self.decider.look(means))
     }
 }
 

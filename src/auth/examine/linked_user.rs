@@ -14,7 +14,7 @@ use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
 use watchword_directory::{EntryRef, NameOwner, without_domain};
 
-use crate::{Credential, Error, Logins, Request};
+use crate::{Credential, Error, Request, Verifier};
 
 /// How a directory is asked about a user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,7 +71,7 @@ impl Asking {
     }
 }
 
-impl Logins {
+impl Verifier {
     /// The name whose password `directory` checks for `user`. `None`: `typed` is the name of another
     /// account, and the application would take the sign-in for that account's.
     pub(super) async fn name_for_password(

@@ -14,6 +14,7 @@ mod expired_password;
 mod first_factor;
 pub(crate) mod linked_user;
 mod mschap;
+mod new_pin;
 pub(crate) mod newcomer;
 pub(crate) mod old_server;
 mod optional_code;
@@ -25,6 +26,8 @@ pub(crate) mod security_question;
 mod synced_passkey;
 mod unknown_user;
 
+use std::sync::Arc;
+
 use smol_str::SmolStr;
 use watchword_base::clock;
 use watchword_core::client::FirstFactor;
@@ -34,15 +37,22 @@ use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::user::name::UserName;
 use watchword_directory::RelayedReply;
+use watchword_keys::Keyring;
 
+use crate::examine::newcomer::Newcomers;
+use crate::examine::password_reading::WholePasswords;
 use crate::examine::refusal::failed;
 use crate::factor::credential_split;
+use crate::logins::NodeParts;
 use crate::out_of_band::OutOfBandLogin;
 use crate::reply::challenge::{DirectoryToken, PendingLogin};
 use crate::request::Observed;
 use crate::request::login_context::{UserLookup, client_proof};
-use crate::retry::pending_login;
-use crate::{Credential, Error, Logins, Outcome, Request};
+use crate::retry::{Retries, pending_login};
+use crate::{
+    Backends, Credential, Decider, Error, Factors, Limits, Observations, Outcome,
+    PasswordVerifierPool, Replies, Request,
+};
 
 /// The result of an examination.
 pub(crate) enum Examination {
@@ -136,24 +146,65 @@ impl Examination {
     }
 }
 
-impl Logins {
+/// Examines requests: finds the user, asks directories, and verifies what the user has shown.
+pub struct Verifier {
+    decider: Decider,
+    keys: Arc<Keyring>,
+    backends: Backends,
+    passwords: PasswordVerifierPool,
+    factors: Arc<Factors>,
+    replies: Arc<Replies>,
+    retries: Arc<Retries>,
+    limits: Arc<Limits>,
+    observations: Arc<Observations>,
+    newcomers: Newcomers,
+    whole_passwords: WholePasswords,
+}
+
+impl Verifier {
+    pub(crate) fn new(
+        node: &NodeParts,
+        decider: &Decider,
+        factors: &Arc<Factors>,
+        replies: &Arc<Replies>,
+        retries: &Arc<Retries>,
+        limits: &Arc<Limits>,
+        observations: &Arc<Observations>,
+    ) -> Self {
+        Self {
+            decider: decider.clone(),
+            keys: node.keys.clone(),
+            backends: node.backends.clone(),
+            passwords: node.passwords.clone(),
+            factors: factors.clone(),
+            replies: replies.clone(),
+            retries: retries.clone(),
+            limits: limits.clone(),
+            observations: observations.clone(),
+            newcomers: Newcomers::default(),
+            whole_passwords: WholePasswords::default(),
+        }
+    }
+
     /// Examines the request against this node's state.
     pub(crate) async fn examine(&self, request: &Request) -> Result<Examination, Error> {
         *request.observed() = Observed::default();
-        let is_single_use = self.cluster.look(|state| pending_login::is_single_use(state, request));
+        let is_single_use = self.decider.look(|state| pending_login::is_single_use(state, request));
         if is_single_use {
             // A copy of the request may have reached another node, which has asked the directory
             // already.
-            self.catch_up().await?;
+            self.decider.catch_up().await?;
         }
-        if let Some(decision) = self.failure_cache.find(request, || self.user_named(request)) {
+        if let Some(decision) =
+            self.retries.failure_cache.find(request, || request.named_user(&self.decider))
+        {
             return Ok(Examination::Decided(decision));
         }
         let now = clock::now();
-        let lookup = self.cluster.look(|state| UserLookup::in_state(state, request, now));
+        let lookup = self.decider.look(|state| UserLookup::in_state(state, request, now));
         if is_single_use
             && !matches!(lookup, UserLookup::Decided(_))
-            && let Some(question) = self.stored_challenge(request)?
+            && let Some(question) = self.retries.stored_challenge(request)?
         {
             return Ok(Examination::StoredChallenge(question));
         }
@@ -174,7 +225,7 @@ impl Logins {
         let context = match lookup {
             UserLookup::Decided(decision) => return Ok(Examination::Decided(decision)),
             UserLookup::Unknown => {
-                return match self.pending_user(request)? {
+                return match self.retries.pending_user(request)? {
                     Some(user) => Ok(Examination::Alias(user)),
                     None => {
                         let name = UserName::canonical(&request.username).ok();
@@ -184,20 +235,20 @@ impl Logins {
             }
             // Read last, so that the rest of the context may be older than this, but never newer.
             UserLookup::User(mut context) => {
-                context.previous_proof = self.previous_proof(request, context.id)?;
+                context.previous_proof = self.retries.previous_proof(request, context.id)?;
                 context
             }
         };
         request.trace_step(format_args!("user {} found", context.user.name.as_str()));
         self.note_entrance(&context)?;
-        if let Some(denial) = self.cluster.look(|state| context.situation(state).early_denial()) {
+        if let Some(denial) = self.decider.look(|state| context.situation(state).early_denial()) {
             self.delay_refusal(request).await?;
             return Ok(failed(Some(context.id), denial.reason()));
         }
         if let Some(signed) = request.passkey_alone() {
             return Box::pin(self.examine_passkey_alone(&context, signed)).await;
         }
-        if let Some(waiting) = self.join_pending_login(&context).await? {
+        if let Some(waiting) = self.retries.join_pending_login(&context).await? {
             return Ok(waiting);
         }
         if let Some((id, old)) = &context.old_server
@@ -234,10 +285,5 @@ impl Logins {
                 Box::pin(self.examine_first_factor(&context)).await
             }
         }
-    }
-
-    /// The user whom the request names.
-    pub(crate) fn user_named(&self, request: &Request) -> Option<UserId> {
-        self.cluster.look(|state| state.named(&request.username).map(|(id, _)| id))
     }
 }

@@ -16,9 +16,9 @@ use watchword_radius::mschap::{Login, NtHash};
 
 use crate::examine::Examination;
 use crate::request::login_context::LoginContext;
-use crate::{Credential, Error, Logins, RelayedReply, Request};
+use crate::{Credential, Error, RelayedReply, Request, Verifier};
 
-impl Logins {
+impl Verifier {
     /// Compares the response that the user has sent. `None`: it is no MS-CHAPv2 response, or the
     /// user has no NT hash.
     pub(crate) async fn examine_response(

@@ -15,7 +15,7 @@ use watchword_core::id::ClientId;
 use watchword_core::state::State;
 use watchword_core::user::name_index::FullName;
 
-use crate::{Error, Logins, Request};
+use crate::{Error, Request, Verifier};
 
 /// The longest that a login waits, if that is at most half of its client's time-out. A directory that
 /// hangs must not keep the node from answering.
@@ -50,7 +50,7 @@ impl Newcomers {
     }
 }
 
-impl Logins {
+impl Verifier {
     /// Has `fetch` look up the names that belong to no present user. Only the first call counts.
     pub fn fetch_users_with(&self, fetch: FetchUser) {
         self.newcomers.fetch.get_or_init(|| fetch);
@@ -69,7 +69,7 @@ impl Logins {
         let Some(fetch) = self.newcomers.fetch.get().filter(|_| may_be_new) else {
             return Ok(());
         };
-        let Some(name) = self.cluster.look(|state| missing_name(state, &request.username)) else {
+        let Some(name) = self.decider.look(|state| missing_name(state, &request.username)) else {
             return Ok(());
         };
         if !self.newcomers.admits(name, request.asker.client(), clock::monotonic()) {
@@ -81,7 +81,7 @@ impl Logins {
         // A slow lookup goes on, so that the user's next try works.
         let fetching = tokio::spawn(fetch(request.username.clone()));
         let _ = timeout_at(deadline, fetching).await;
-        Ok(self.catch_up().await?)
+        Ok(self.decider.catch_up().await?)
     }
 }
 

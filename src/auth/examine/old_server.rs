@@ -20,7 +20,7 @@ use crate::examine::first_factor::{directory_challenge, names_match};
 use crate::examine::refusal::failed;
 use crate::examine::unknown_user::proven;
 use crate::request::login_context::{LoginContext, client_proof};
-use crate::{Credential, Error, Logins, Request};
+use crate::{Credential, Error, Request, Verifier};
 
 /// The old server, if `request` goes there.
 pub(crate) fn old_server_for(
@@ -43,7 +43,7 @@ pub(crate) fn old_server_for(
     Some((old.directory, directory.clone()))
 }
 
-impl Logins {
+impl Verifier {
     /// Asks the old server `directory`. `None`: the request answers a question of somebody else.
     pub(super) async fn examine_at_old_server(
         &self,
@@ -77,7 +77,7 @@ impl Logins {
         let Reply { answer, identity, said, continuation, .. } =
             self.ask_directory(request, id, directory, &question).await?;
         request.trace_step(format_args!("legacy MFA server response: {answer}"));
-        let is_user = |name: &str| match self.cluster.look(|state| state.find_user(name)) {
+        let is_user = |name: &str| match self.decider.look(|state| state.find_user(name)) {
             Ok(Some(named)) => named == context.id,
             Ok(None) | Err(_) => names_match(&user.name, name),
         };
@@ -103,7 +103,9 @@ impl Logins {
             Answer::Asks => {
                 directory_challenge(Some(context.id), directory, &user.name, continuation, said)
             }
-            Answer::Wrong | Answer::Refused(_) if self.copy_was_checked(request).await? => {
+            Answer::Wrong | Answer::Refused(_)
+                if self.retries.copy_was_checked(request).await? =>
+            {
                 Examination::Stale
             }
             Answer::Refused(reason) => {

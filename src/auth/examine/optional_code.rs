@@ -12,7 +12,7 @@ use watchword_core::time::Timestamp;
 use crate::factor::passcode::{PasscodeMatch, TypedPin};
 use crate::reply::challenge::PromptKind;
 use crate::request::login_context::LoginContext;
-use crate::{Error, Logins};
+use crate::{Error, Verifier};
 
 /// What the typed text has turned out to be.
 pub(super) enum OptionalCode {
@@ -24,7 +24,7 @@ pub(super) enum OptionalCode {
     NoGuess,
 }
 
-impl Logins {
+impl Verifier {
     /// Checks `typed`. `found` is the result of comparing it with the user's tokens.
     pub(super) async fn check_optional_code(
         &self,
@@ -42,10 +42,11 @@ impl Logins {
             && found != PasscodeMatch::Repeated
             && let Some((passcode, pin)) = context.texted(typed)
         {
-            let (passcode, is_wrong) = self.compare_text(challenge.id, passcode.as_str())?;
+            let (passcode, is_wrong) =
+                self.factors.compare_text(challenge.id, passcode.as_str())?;
             let second = Proof::Texted { passcode };
             let is_known = context.previous_proof == Some(second)
-                || self.open_challenge(challenge.id).is_some();
+                || self.decider.open_challenge(challenge.id).is_some();
             if is_wrong {
                 return self
                     .wrong_passcode(context, typed, Some(challenge.id))
@@ -81,7 +82,7 @@ impl Logins {
         typed: TypedPin,
     ) -> Result<OptionalCode, Error> {
         Ok(match &context.user.pin {
-            Some(pin) if !self.is_pin(context.id, pin, typed).await? => {
+            Some(pin) if !self.factors.is_pin(context.id, pin, typed).await? => {
                 OptionalCode::Wrong(Reason::PinWrong)
             }
             pin => OptionalCode::Right { second, pin: pin.as_ref().map(|pin| pin.revision) },
@@ -93,7 +94,7 @@ impl Logins {
         let LoginContext { request, id, now, .. } = context;
         let key =
             request.policy.remembering?.scope.key(*id, request.asker.client()?, request.place())?;
-        self.cluster
+        self.decider
             .look(|state| state.recent_logins().get(&key, *now).map(|login| login.since).min())
     }
 }

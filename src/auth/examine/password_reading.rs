@@ -20,7 +20,7 @@ use zeroize::Zeroizing;
 use crate::factor::credential_split::{self, CredentialSplit, splits};
 use crate::factor::passcode::PasscodeMatch;
 use crate::request::login_context::LoginContext;
-use crate::{Error, Logins};
+use crate::{Error, Verifier};
 
 /// How many users a node remembers in [`WholePasswords`].
 const WHOLE_PASSWORDS_MAX: usize = 100_000;
@@ -49,7 +49,7 @@ impl WholePasswords {
     }
 }
 
-impl Logins {
+impl Verifier {
     /// The likeliest reading of the typed text, and perhaps another. If the client demands only the
     /// password, the end of the text is a passcode only if it matches one of the user's devices or looks
     /// like a recovery code. Otherwise `summer,202612` would be read as a password and a passcode.
@@ -125,7 +125,7 @@ impl Logins {
     /// Whether `typed` is a passcode of any of the user's tokens, or looks like a recovery code.
     fn is_own_code(&self, context: &LoginContext<'_>, typed: &[u8]) -> Result<bool, Error> {
         // The client takes no device, so the context lists none.
-        let devices: Vec<_> = self.cluster.look(|state| {
+        let devices: Vec<_> = self.decider.look(|state| {
             let tokens = state.app_tokens_for(context.request.asker, &context.user);
             let all = state.devices_of(&context.user).chain(tokens);
             all.map(|(id, device)| (id, device.clone())).collect()

@@ -5,7 +5,8 @@ use std::sync::atomic::Ordering;
 use watchword_core::client::Source;
 use watchword_core::command::{Finding, FollowUp, LoginClaim, Typed};
 use watchword_core::factor::DIGITS_MIN;
-use watchword_core::id::{RequestId, UserId};
+use watchword_core::factor::recovery::RecoveryCode;
+use watchword_core::id::{ChallengeId, RequestId, UserId};
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
 use zeroize::Zeroizing;
@@ -15,9 +16,9 @@ use crate::examine::mschap::compare_dummy_response;
 use crate::factor::credential_split;
 use crate::factor::credential_split::{AppendedPasscode, password_forms, splits};
 use crate::request::login_context::LoginContext;
-use crate::{Credential, Error, Logins, Request};
+use crate::{Credential, Error, Request, Verifier};
 
-impl Logins {
+impl Verifier {
     /// Concludes that the user has shown something wrong. Before this counts, the node gets a fresh
     /// state: on an old one, a new password looks wrong, and so do the next passcodes of a token
     /// that was used at another node. `apply` cannot check this later, because it does not see what
@@ -32,8 +33,8 @@ impl Logins {
         // The failure counts even if that time cannot be spent. Otherwise an attacker could keep
         // the node busy and go on guessing.
         drop(Box::pin(self.equalise_time(context.request, compared)).await);
-        self.catch_up().await?;
-        if !self.cluster.look(|state| context.is_current(state)) {
+        self.decider.catch_up().await?;
+        if !self.decider.look(|state| context.is_current(state)) {
             return Ok(Examination::Stale);
         }
         if reason == Reason::PasswordWrong {
@@ -72,12 +73,13 @@ impl Logins {
         let request = RequestId(id.map_err(Error::Challenge)?);
         context.note_typed(typed);
         let finding = Finding::Failed(reason);
-        let claim = self.conclusion_of(context.request, Some(context.id), None, finding, None);
+        let claim =
+            context.request.conclusion(&self.decider, Some(context.id), None, finding, None);
         context.note_typed(Typed::Plain);
         // Reports must count one sign-in, not two.
         let follow_up = FollowUp { other_claim: true, ..claim.follow_up };
         // If this is stale, so is the other failure, and the request is examined again.
-        self.propose_refusal(LoginClaim { request, follow_up, ..claim }).await?;
+        self.limits.propose_refusal(LoginClaim { request, follow_up, ..claim }).await?;
         Ok(())
     }
 
@@ -85,7 +87,7 @@ impl Logins {
     /// node's state up to date.
     pub(super) async fn delay_refusal(&self, request: &Request) -> Result<(), Error> {
         Box::pin(self.equalise_time(request, 0)).await?;
-        Ok(self.catch_up().await?)
+        Ok(self.decider.catch_up().await?)
     }
 
     /// Makes all refusals take the same time, whatever their reason. `compared` comparisons have
@@ -127,6 +129,40 @@ impl Logins {
             self.passwords.verify(password, None).await?;
         }
         Ok(())
+    }
+
+    /// The reason to refuse `typed`, which is none of the user's codes. `texted` is the challenge of an SMS
+    /// that it answers. Notes if it is no guess.
+    pub(super) fn wrong_passcode(
+        &self,
+        context: &LoginContext<'_>,
+        typed: &[u8],
+        texted: Option<ChallengeId>,
+    ) -> Result<Reason, Error> {
+        if context.is_budget_spent && !context.has_two_passcodes(typed) {
+            return Ok(Reason::GuessBudgetSpent);
+        }
+        if let Some(reason) = context.earlier_denial(&self.keys, typed)? {
+            return Ok(reason);
+        }
+        if context.is_budget_spent {
+            return Ok(Reason::PasscodeWrong);
+        }
+        let texted = texted.zip(context.texted(typed));
+        let mut is_typo = context.is_typo(&self.keys, typed)?;
+        if let Some((challenge, (passcode, _))) = &texted {
+            for meant in passcode.neighbours() {
+                is_typo |= !self.factors.compare_text(*challenge, meant.as_str())?.1;
+            }
+        }
+        // Nobody can guess a recovery code or a pass. With a PIN, 16 characters may be a passcode, too.
+        let is_unguessable = RecoveryCode::parse(&String::from_utf8_lossy(typed)).is_some()
+            && context.readings(&context.tokens(), typed).is_empty();
+        let has_chance = texted.is_some() || (context.could_be_code(typed) && !is_unguessable);
+        if is_typo || !has_chance {
+            context.note_typed(Typed::NoGuess);
+        }
+        Ok(Reason::PasscodeWrong)
     }
 }
 

@@ -16,10 +16,11 @@ use crate::out_of_band::OutOfBandLogin;
 use crate::out_of_band::app::code_digest;
 use crate::reply::challenge::{Expected, PendingLogin, PromptKind, new_challenge};
 use crate::reply::prompt::{no_passkey_prompt, passcode_prompt};
+use crate::reply::ticket::ticket_id;
 use crate::request::login_context::LoginContext;
-use crate::{Error, Logins};
+use crate::{Error, Verifier};
 
-impl Logins {
+impl Verifier {
     /// Examines the second factor when the first one is right. `typed` should be the passcode. If
     /// it is empty, the user is asked for the second factor.
     pub(crate) async fn examine_second_factor(
@@ -56,7 +57,7 @@ impl Logins {
             finding,
             reply_attributes: None,
         };
-        let waiver = match self.access(context, request.is_name_authentic(first)) {
+        let waiver = match context.access(&self.decider, request.is_name_authentic(first)) {
             Access::Denied(denial) => return Ok(conclude(Finding::Failed(denial.reason()))),
             Access::Waived(waiver) => Some(waiver),
             Access::SecondFactor { .. } => None,
@@ -133,7 +134,8 @@ impl Logins {
             && let Some((passcode, pin)) = context.texted(typed)
         {
             request.trace_step(format_args!("second factor: checking the SMS passcode"));
-            let (passcode, is_wrong) = self.compare_text(challenge.id, passcode.as_str())?;
+            let (passcode, is_wrong) =
+                self.factors.compare_text(challenge.id, passcode.as_str())?;
             // The PIN is compared only if the passcode is right. Otherwise the time would tell an
             // attacker without the text whether the PIN is right.
             if is_wrong {
@@ -168,19 +170,10 @@ impl Logins {
             return Ok(None);
         }
         let code = code_digest(&self.keys, typed).map_err(Error::Challenge)?;
-        let invitation = self.cluster.look(|state| {
+        let invitation = self.decider.look(|state| {
             state.activations().get(&code, context.now).map(|invitation| invitation.user)
         });
         Ok((invitation == Some(context.id)).then_some(Proof::Invited { code }))
-    }
-
-    /// What the user must show, now that the first factor is right.
-    pub(crate) fn access(&self, context: &LoginContext<'_>, is_name_authentic: bool) -> Access {
-        self.cluster.look(|state| {
-            let mut situation = context.situation(state);
-            situation.origin.is_name_authentic = is_name_authentic;
-            situation.decide()
-        })
     }
 
     /// Asks the user for the second factor, which was not typed. If that is impossible, the login
@@ -265,7 +258,7 @@ impl Logins {
                 let expected = Expected::Factor { first, prompted };
                 let login = PendingLogin::new(context.decider, user, challenge, expected);
                 let asker = context.request.asker;
-                let prompt = self.cluster.look(|state| match context.has_only_useless_passkey() {
+                let prompt = self.decider.look(|state| match context.has_only_useless_passkey() {
                     true => no_passkey_prompt(state, asker, &context.user),
                     false => passcode_prompt(state, asker, Some(&context.user)),
                 });
@@ -286,7 +279,9 @@ impl Logins {
     ) -> Result<Examination, Error> {
         let pin = match &context.user.pin {
             None => None,
-            Some(pin) if Box::pin(self.is_pin(context.id, pin, typed)).await? => Some(pin.revision),
+            Some(pin) if Box::pin(self.factors.is_pin(context.id, pin, typed)).await? => {
+                Some(pin.revision)
+            }
             Some(_) => {
                 context
                     .request
@@ -301,6 +296,20 @@ impl Logins {
             finding,
             reply_attributes: None,
         })
+    }
+
+    /// Ends the examination of a right password with a challenge that becomes a ticket. Nobody is
+    /// asked yet. So each copy of the request gets the same ticket, however the asking then goes.
+    pub(crate) fn stop_for_ticket(
+        &self,
+        context: &LoginContext<'_>,
+        first: FirstProof,
+    ) -> Result<Examination, Error> {
+        let expires = context.now.plus_ms(context.settings.sign_in_seconds() * 1000);
+        let life = ChallengeRef { id: ticket_id(&self.keys, context.request.id)?, expires };
+        let expected = Expected::Factor { first, prompted: PromptKind::Passcode };
+        let login = PendingLogin::new(context.decider, context.id, life, expected);
+        Ok(Examination::Challenge { login, prompt: Default::default(), reply_attributes: None })
     }
 }
 

@@ -18,9 +18,9 @@ use crate::examine::Examination;
 use crate::factor::passcode::PasscodeMatch;
 use crate::reply::challenge::{Expected, PendingLogin, QuestionProgress};
 use crate::request::login_context::LoginContext;
-use crate::{Error, Logins};
+use crate::{Error, Verifier};
 
-impl Logins {
+impl Verifier {
     /// Asks the first question. `None`: the user has no questions, or the client does not allow
     /// them.
     pub(crate) fn begin_questions(
@@ -80,7 +80,7 @@ impl Logins {
         // A recovery code is taken wherever a login asks.
         if let Some(second) = context.recovery(&self.keys, context.request.credential.typed())? {
             context.request.trace_step(format_args!("second factor: recovery code"));
-            let reply_attributes = self.attributes_of_login(&login).await?;
+            let reply_attributes = self.replies.attributes_of_login(&login).await?;
             let finding = Finding::proven(answer.first, second);
             return Ok(Examination::Conclude { user, challenge, finding, reply_attributes });
         }
@@ -91,7 +91,7 @@ impl Logins {
         {
             context.request.trace_step(format_args!("second factor: the passcode is correct"));
             let (reply_attributes, second) = (
-                self.attributes_of_login(&login).await?,
+                self.replies.attributes_of_login(&login).await?,
                 Proof::Passcode { device, moving_factor },
             );
             let shown = self.conclude_proven(context, answer.first, challenge, second, pin).await?;
@@ -114,7 +114,7 @@ impl Logins {
             return self.conclude_wrong(context, challenge, Reason::AnswerWrong).await;
         }
         context.request.trace_step(format_args!("second factor: the answers are correct"));
-        let reply_attributes = self.attributes_of_login(&login).await?;
+        let reply_attributes = self.replies.attributes_of_login(&login).await?;
         let finding = Finding::proven(answer.first, Proof::Answered { device: answer.device });
         Ok(Examination::Conclude { user, challenge, finding, reply_attributes })
     }

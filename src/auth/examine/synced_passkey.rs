@@ -9,9 +9,9 @@ use watchword_core::login::attempt::Reason;
 use watchword_core::user::strength::PasskeyGrade;
 
 use crate::request::login_context::LoginContext;
-use crate::{Error, Logins};
+use crate::{Error, Verifier};
 
-impl Logins {
+impl Verifier {
     /// Downgrades `device`, whose valid signature has shown this. Returns why the sign-in is denied, if it is.
     pub(super) async fn downgrade_passkey(
         &self,
@@ -23,13 +23,13 @@ impl Logins {
         ));
         let needs_more = |policy: &ClientPolicy| policy.passkeys.needed_grade() > PasskeyGrade::Any;
         let can_store =
-            self.cluster.look(|state| !state.is_fork() && state.device(device).is_some());
+            self.decider.look(|state| !state.is_fork() && state.device(device).is_some());
         let is_denied = if can_store {
-            self.propose(NotePasskeySynced { device }.into()).await?;
+            self.decider.propose(NotePasskeySynced { device }.into()).await?;
             needs_more(&context.request.policy)
         } else {
             // The state still calls it device-bound, so its session would count at any application.
-            self.cluster.look(|state| state.clients().any(|(_, client)| needs_more(&client.policy)))
+            self.decider.look(|state| state.clients().any(|(_, client)| needs_more(&client.policy)))
         };
         if !is_denied {
             return Ok(None);

@@ -21,9 +21,9 @@ use crate::examine::refusal::failed;
 use crate::factor::credential_split;
 use crate::reply::challenge::{ChallengeToken, DirectoryToken, challenged_client, name_digest};
 use crate::request::login_context::{client_proof, directories};
-use crate::{Credential, Error, Logins, Request};
+use crate::{Credential, Error, Request, Verifier};
 
-impl Logins {
+impl Verifier {
     /// An unknown user passes only if the client allows it. The client must also have checked the
     /// first factor itself, or one of its directories must accept the password.
     pub(super) async fn examine_unknown_user(
@@ -36,12 +36,12 @@ impl Logins {
             return Ok(Examination::Alias(user));
         }
         let denial =
-            self.cluster.look(|it| request.situation(it, None, clock::now()).early_denial());
+            self.decider.look(|it| request.situation(it, None, clock::now()).early_denial());
         if let Some(denial @ Denial::Network(_)) = denial {
             self.delay_refusal(request).await?;
             return Ok(failed(None, denial.reason()));
         }
-        let found = self.cluster.look(|state| state.find_user(&request.username));
+        let found = self.decider.look(|state| state.find_user(&request.username));
         if found == Err(NameError::Shared) {
             request.trace_step(format_args!("multiple users have this username"));
             self.delay_refusal(request).await?;
@@ -53,7 +53,7 @@ impl Logins {
             self.delay_refusal(request).await?;
             return Ok(failed(None, Reason::DomainUnknown));
         }
-        if self.cluster.look(|state| is_denied_part_of_mail(state, request)) {
+        if self.decider.look(|state| is_denied_part_of_mail(state, request)) {
             request.trace_step(format_args!(
                 "the username matches only part of a user's email address"
             ));
@@ -86,7 +86,7 @@ impl Logins {
         request: &Request,
         name: &UserName,
     ) -> Result<Option<Examination>, Error> {
-        let (directories, cluster) = self.cluster.look(|state| {
+        let (directories, cluster) = self.decider.look(|state| {
             let sources = request.policy.first_factor.sources();
             (directories(state, sources), state.nodes().cluster())
         });
@@ -166,7 +166,9 @@ impl Logins {
                 }
                 Answer::Right => proven(None, None, first, Proof::UnknownUser)
                     .with_accept_attributes(reply_attributes),
-                Answer::Wrong | Answer::Refused(_) if self.copy_was_checked(request).await? => {
+                Answer::Wrong | Answer::Refused(_)
+                    if self.retries.copy_was_checked(request).await? =>
+                {
                     Examination::Stale
                 }
                 Answer::Wrong | Answer::Unanswered => {
@@ -192,9 +194,9 @@ impl Logins {
         typed: &str,
     ) -> Result<Option<UserName>, Error> {
         let directories = &self.backends.directories;
-        if self.cluster.look(|state| state.sources().any(|(_, it)| it.directory().is_some())) {
+        if self.decider.look(|state| state.sources().any(|(_, it)| it.directory().is_some())) {
             let objects = directories.entry_ids(id, directory, typed).await?;
-            let linked = self.cluster.look(|state| {
+            let linked = self.decider.look(|state| {
                 let found = objects.iter().find_map(|&object| state.user_of_any_source(object));
                 found.map(|(_, user)| user.name.clone())
             });
@@ -207,7 +209,7 @@ impl Logins {
 
     /// The user who has one of these names.
     fn user_with_any_name(&self, names: &[SmolStr]) -> Option<UserName> {
-        let known = self.cluster.look(|state| {
+        let known = self.decider.look(|state| {
             let id = names.iter().find_map(|name| state.find_user_of_entry(name).ok()?)?;
             state.user(id).map(|user| user.name.clone())
         });
@@ -216,7 +218,7 @@ impl Logins {
 
     /// Whether one of these names may be a user's, although it leads to none.
     fn resembles_user(&self, names: &[SmolStr]) -> bool {
-        self.cluster.look(|state| {
+        self.decider.look(|state| {
             let mut found = names.iter().map(|name| state.find_user_of_entry(name));
             found.any(|it| matches!(it, Err(NameError::OtherDomain | NameError::Shared)))
         })
@@ -228,7 +230,7 @@ impl Logins {
         let token = request.challenge.as_ref()?;
         match ChallengeToken::open(&self.keys, challenged_client(request), token)? {
             ChallengeToken::Alias { login, name: alias } if alias == name_digest(name) => {
-                self.cluster.look(|state| state.user(login.user).map(|user| user.name.clone()))
+                self.decider.look(|state| state.user(login.user).map(|user| user.name.clone()))
             }
             _ => None,
         }

@@ -6,16 +6,14 @@ use std::sync::Arc;
 use watchword_base::clock;
 use watchword_core::command::Typed;
 use watchword_core::factor::Passcode;
-use watchword_core::factor::recovery::RecoveryCode;
-use watchword_core::id::{ChallengeId, DeviceId};
-use watchword_core::login::attempt::Reason;
+use watchword_core::id::DeviceId;
 use watchword_core::user::device::{Device, Kind, Oath};
 use watchword_keys::Keyring;
 
 use super::passcode::{PasscodeMatch, TypedPin, generator, lengths, match_devices};
+use crate::Error;
 use crate::request::login_context::LoginContext;
 use crate::retry::session_retry::repeated_passcode;
-use crate::{Error, Logins};
 
 /// A passcode so many steps from the valid ones is a slow user's, or comes from a clock that is off by up to
 /// an hour, or from a button that was pressed too often.
@@ -28,45 +26,9 @@ struct TwoPasscodes {
     pin: TypedPin,
 }
 
-impl Logins {
-    /// The reason to refuse `typed`, which is none of the user's codes. `texted` is the challenge of an SMS
-    /// that it answers. Notes if it is no guess.
-    pub(crate) fn wrong_passcode(
-        &self,
-        context: &LoginContext<'_>,
-        typed: &[u8],
-        texted: Option<ChallengeId>,
-    ) -> Result<Reason, Error> {
-        if context.is_budget_spent && !context.has_two_passcodes(typed) {
-            return Ok(Reason::GuessBudgetSpent);
-        }
-        if let Some(reason) = context.earlier_denial(&self.keys, typed)? {
-            return Ok(reason);
-        }
-        if context.is_budget_spent {
-            return Ok(Reason::PasscodeWrong);
-        }
-        let texted = texted.zip(context.texted(typed));
-        let mut is_typo = context.is_typo(&self.keys, typed)?;
-        if let Some((challenge, (passcode, _))) = &texted {
-            for meant in passcode.neighbours() {
-                is_typo |= !self.compare_text(*challenge, meant.as_str())?.1;
-            }
-        }
-        // Nobody can guess a recovery code or a pass. With a PIN, 16 characters may be a passcode, too.
-        let is_unguessable = RecoveryCode::parse(&String::from_utf8_lossy(typed)).is_some()
-            && context.readings(&context.tokens(), typed).is_empty();
-        let has_chance = texted.is_some() || (context.could_be_code(typed) && !is_unguessable);
-        if is_typo || !has_chance {
-            context.note_typed(Typed::NoGuess);
-        }
-        Ok(Reason::PasscodeWrong)
-    }
-}
-
 impl LoginContext<'_> {
     /// Whether `typed` is nearly a valid passcode of one of the user's tokens, or was one a moment ago.
-    fn is_typo(&self, keys: &Keyring, typed: &[u8]) -> Result<bool, Error> {
+    pub(crate) fn is_typo(&self, keys: &Keyring, typed: &[u8]) -> Result<bool, Error> {
         let tokens = self.tokens();
         let mut is_typo = false;
         for (passcode, _) in self.readings(&tokens, typed) {
@@ -97,7 +59,7 @@ impl LoginContext<'_> {
     }
 
     /// Whether `typed` has the form of two of the user's passcodes.
-    pub(super) fn has_two_passcodes(&self, typed: &[u8]) -> bool {
+    pub(crate) fn has_two_passcodes(&self, typed: &[u8]) -> bool {
         !self.two_passcodes(&self.tokens(), typed).is_empty()
     }
 

@@ -2,6 +2,7 @@
 
 mod attestation;
 pub(crate) mod credential_split;
+mod first_passkey;
 mod guess;
 pub(crate) mod imported_pin;
 pub(crate) mod method_order;
@@ -14,3 +15,30 @@ pub(crate) mod password_cache;
 pub(crate) mod password_strength;
 pub(crate) mod pin;
 mod repeated_input;
+mod sms_passcode;
+
+use std::sync::{Arc, OnceLock};
+
+use watchword_keys::Keyring;
+
+use crate::logins::NodeParts;
+use crate::{Decider, PagePorts, PasswordVerifierPool};
+
+/// Verifies and hashes single factors. Which ones a login needs is not its concern.
+pub struct Factors {
+    decider: Decider,
+    keys: Arc<Keyring>,
+    passwords: PasswordVerifierPool,
+    page_ports: Arc<OnceLock<PagePorts>>,
+}
+
+impl Factors {
+    pub(crate) fn new(node: &NodeParts, decider: &Decider) -> Self {
+        Self {
+            decider: decider.clone(),
+            keys: node.keys.clone(),
+            passwords: node.passwords.clone(),
+            page_ports: node.page_ports.clone(),
+        }
+    }
+}

@@ -11,9 +11,9 @@ use watchword_radius::mschap::NtHash;
 use zeroize::Zeroizing;
 
 use crate::factor::credential_split::password_forms;
-use crate::{Error, Logins, PasswordOwner, hash_password};
+use crate::{Error, Factors, PasswordOwner, hash_password};
 
-impl Logins {
+impl Factors {
     /// Hashes and seals a password for the log; the NT hash too, if it is for MS-CHAPv2.
     ///
     /// # Errors
@@ -47,7 +47,7 @@ impl Logins {
         present: Option<&Password>,
         new: &str,
     ) -> Result<Result<NewPassword, NewPasswordError>, Error> {
-        let length_min = self.cluster.look(|state| state.settings().password_length_min());
+        let length_min = self.decider.look(|state| state.settings().password_length_min());
         if let Err(error) = check_form(new) {
             return Ok(Err(error));
         }

@@ -119,7 +119,7 @@ impl LoginContext<'_> {
     }
 
     /// The ways to read `typed` as a passcode of one of `devices`, with the user's PIN.
-    pub(super) fn readings(
+    pub(crate) fn readings(
         &self,
         devices: &[(DeviceId, Arc<Device>)],
         typed: &[u8],
@@ -175,7 +175,7 @@ impl LoginContext<'_> {
     }
 
     /// The devices and the tokens inside apps.
-    pub(super) fn tokens(&self) -> Cow<'_, [(DeviceId, Arc<Device>)]> {
+    pub(crate) fn tokens(&self) -> Cow<'_, [(DeviceId, Arc<Device>)]> {
         match self.app_tokens.is_empty() {
             true => Cow::Borrowed(self.devices.as_slice()),
             false => Cow::Owned([&self.devices[..], &self.app_tokens[..]].concat()),

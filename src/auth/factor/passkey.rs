@@ -23,7 +23,7 @@ use watchword_core::user::strength::PasskeyTraits;
 use watchword_keys::KeyError;
 
 use super::attestation::Registration;
-use crate::{Error, Logins, PasskeySite};
+use crate::{Error, Factors, PasskeySite};
 
 /// Octets of authenticator data before the credential: a digest, the flags and the counter.
 const HEAD_BYTES: usize = 37;
@@ -296,7 +296,7 @@ fn unpadded(mut number: &[u8]) -> &[u8] {
     number
 }
 
-impl Logins {
+impl Factors {
     /// What a passkey signs to answer the question `id`.
     pub(crate) fn passkey_challenge(&self, id: ChallengeId) -> Result<String, KeyError> {
         Ok(BASE64URL_NOPAD.encode(&self.keys.digest("passkey", &[&id.0])?))
@@ -310,7 +310,7 @@ impl Logins {
         user: UserId,
         id: ChallengeId,
     ) -> Result<Option<PasskeyQuestion>, Error> {
-        let found = self.cluster.look(|state| {
+        let found = self.decider.look(|state| {
             let (record, client) = (state.user(user)?, state.client(asker.client()?)?);
             let policy = client.policy_for(asker);
             let devices = state.devices_for(asker, record);

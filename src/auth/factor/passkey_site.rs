@@ -7,7 +7,7 @@
 use watchword_core::login::access::front::passkey_origin as parse;
 use watchword_core::settings::Settings;
 
-use crate::Logins;
+use crate::Factors;
 
 /// The ports on which a node serves pages.
 #[derive(Clone, Debug, Default)]
@@ -68,7 +68,7 @@ impl PasskeySite {
     }
 }
 
-impl Logins {
+impl Factors {
     /// Tells on which ports this node serves pages. Only the first call has an effect.
     pub fn set_page_ports(&self, ports: PagePorts) {
         self.page_ports.get_or_init(|| ports);

@@ -10,7 +10,7 @@ use watchword_directory::NewPasswordError;
 use zeroize::Zeroizing;
 use zxcvbn::{Score, zxcvbn};
 
-use crate::{Error, Logins};
+use crate::{Error, Factors};
 
 /// A password with fewer different characters is a pattern, such as `12121212`.
 const DIFFERENT_CHARACTERS_MIN: usize = 5;
@@ -32,7 +32,7 @@ pub struct PasswordOwner<'a> {
     pub mail: &'a str,
 }
 
-impl Logins {
+impl Factors {
     /// Checks that `password` has none of its owner's names in it, and is hard to guess.
     ///
     /// # Errors
@@ -47,7 +47,7 @@ impl Logins {
         if is_too_simple(&password, owner) {
             return Ok(Err(NewPasswordError::TooSimple));
         }
-        let organisation = self.cluster.look(|state| state.settings().portal_name());
+        let organisation = self.decider.look(|state| state.settings().portal_name());
         let context = context_words(owner, &organisation);
         let rating = watchword_cluster::off_thread(move || is_guessable(&password, &context));
         if rating.await.map_err(|_| Error::Password)? {

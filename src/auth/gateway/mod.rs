@@ -3,7 +3,6 @@
 //! No request waits for these reports. The rules that they feed are in [`watchword_core::gateway`].
 
 mod accounting;
-mod capabilities;
 pub(crate) mod clients;
 mod coverage;
 mod drill;

@@ -12,12 +12,11 @@ use std::time::Duration;
 
 use watchword_base::clock;
 use watchword_core::client::CONSOLE;
-use watchword_core::id::RequestId;
 use watchword_core::login::attempt::Asker;
 
 use crate::observe::metrics::count_overload;
 use crate::reply::challenge::{ChallengeToken, challenged_client};
-use crate::{Error, Logins, RECENT, Request};
+use crate::{Error, Limits, RECENT, Request};
 
 /// How long a proposal may spend in queues. Gateways retransmit after a second at the earliest.
 const QUEUE_DELAY_MAX: Duration = Duration::from_millis(250);
@@ -62,7 +61,7 @@ pub(crate) struct PendingProposal<'a> {
 impl Admission {
     /// Refuses a sign-in if the cluster is too busy. Calls `is_preferred` only if that decides.
     ///
-    /// [`Logins::authenticate`] does this for every request. A front may do it earlier, to save the work of
+    /// `Logins::authenticate` does this for every request. A front may do it earlier, to save the work of
     /// reading a request.
     ///
     /// # Errors
@@ -149,10 +148,10 @@ impl Refusals {
     }
 }
 
-impl Logins {
+impl Limits {
     /// Admits a sign-in, unless the cluster is too busy for it.
     pub(crate) fn admit(&self, request: &Request) -> Result<(), Error> {
-        self.admission.admit(|| self.is_preferred(request))
+        self.decider.admission.admit(|| self.is_preferred(request))
     }
 
     /// Whether the request finishes work that has been done, or comes from an administrator.
@@ -166,12 +165,7 @@ impl Logins {
             || request.may_restart
             || request.asker == Asker::AdminTest
             || request.asker.client() == Some(CONSOLE)
-            || self.awaits_user(request.id)
-    }
-
-    /// Whether an earlier copy of this request has opened a challenge that is still open.
-    pub fn awaits_user(&self, request: RequestId) -> bool {
-        self.cluster.look(|state| state.open_challenges().of_request(request).is_some())
+            || self.decider.awaits_user(request.id)
     }
 }
 

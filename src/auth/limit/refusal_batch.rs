@@ -11,7 +11,7 @@
 //! many nodes are asked. A node that lags, or needs longer for a comparison, may add the one guess
 //! that it is examining.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -23,7 +23,7 @@ use watchword_core::command::{ConcludeAll, LoginClaim};
 use watchword_core::id::UserId;
 use watchword_core::state::State;
 
-use crate::Logins;
+use crate::Limits;
 
 /// Time between two proposals of refusals.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -47,7 +47,7 @@ pub(super) async fn next_batch() {
     tokio::time::sleep(INTERVAL.saturating_sub(since_last)).await;
 }
 
-impl Logins {
+impl Limits {
     /// Waits as long as a refusal, if guesses that other nodes are examining may lock `user`.
     pub(crate) async fn wait_for_guesses(&self, user: Option<UserId>) {
         let may_lock = |state: &State| {
@@ -56,16 +56,16 @@ impl Logins {
             let user = user.and_then(|id| Some((id, &**state.user(id)?)));
             user.is_some_and(|user| state.may_lock(user, elsewhere, clock::now().max(state.time())))
         };
-        if self.cluster.look(may_lock) {
+        if self.decider.look(may_lock) {
             next_batch().await;
             // The refusals of a distant node are still on their way to the leader.
-            tokio::time::sleep(self.cluster.timeout(Duration::ZERO, 1) / 2).await;
+            tokio::time::sleep(self.decider.timeout(Duration::ZERO, 1) / 2).await;
         }
     }
 
     /// Proposes a refusal together with the others of this moment.
     pub(crate) async fn propose_refusal(
-        &self,
+        self: &Arc<Self>,
         conclude: LoginClaim,
     ) -> Result<Applied, ProposeError> {
         let (applied, answer) = oneshot::channel();
@@ -80,7 +80,7 @@ impl Logins {
         answer.await.unwrap_or(Err(ProposeError::OutcomeUnknown))
     }
 
-    async fn conclude_refusals(self) {
+    async fn conclude_refusals(self: Arc<Self>) {
         next_batch().await;
         let mut refusals = {
             let mut refusals = self.refusals.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -96,7 +96,7 @@ impl Logins {
 
     async fn conclude_entry(&self, refusals: Vec<QueuedRefusal>) {
         let all = refusals.iter().map(|refusal| refusal.conclude.clone()).collect();
-        let applied = self.propose(ConcludeAll(all).into()).await;
+        let applied = self.decider.propose(ConcludeAll(all).into()).await;
         for (number, refusal) in refusals.into_iter().enumerate() {
             let result = match &applied {
                 Ok(Applied::ConcludedAll(decided)) => {

@@ -23,7 +23,7 @@ use crate::limit::refusal_batch::next_batch;
 use crate::observe::metrics::count_throttled;
 use crate::reply::challenge::{ChallengeToken, challenged_client};
 use crate::request::login_context::UserLookup;
-use crate::{Error, Logins, Outcome, Request};
+use crate::{Error, Limits, Outcome, Request};
 
 /// One user's failures never throttle an origin, whatever the setting says.
 const NAMES_MIN: usize = 2;
@@ -45,10 +45,10 @@ impl Name {
     }
 }
 
-impl Logins {
+impl Limits {
     /// The origins that this node throttles now, in order.
     pub fn throttled_origins(&self) -> Vec<SmolStr> {
-        let limit = self.cluster.look(names_limit);
+        let limit = self.decider.look(names_limit);
         limit.map_or_else(Vec::new, |limit| self.failed_names.origins_at(limit, clock::monotonic()))
     }
 
@@ -57,7 +57,7 @@ impl Logins {
         if self.failed_names.is_empty() {
             return Ok(false);
         }
-        let Some((place, limit)) = guarded_place(request).zip(self.cluster.look(names_limit))
+        let Some((place, limit)) = guarded_place(request).zip(self.decider.look(names_limit))
         else {
             return Ok(false);
         };
@@ -102,7 +102,7 @@ impl Logins {
     }
 
     fn count_failed_name(&self, request: &Request, user: Option<UserId>) {
-        let Some((place, limit)) = guarded_place(request).zip(self.cluster.look(names_limit))
+        let Some((place, limit)) = guarded_place(request).zip(self.decider.look(names_limit))
         else {
             return;
         };
@@ -118,22 +118,23 @@ impl Logins {
             ChallengeToken::open(&self.keys, challenged_client(request), token).is_some()
         };
         let waits = |state: &State| state.open_challenges().of_request(request.id).is_some();
-        if request.challenge.as_deref().is_some_and(is_ours) || self.cluster.look(waits) {
+        if request.challenge.as_deref().is_some_and(is_ours) || self.decider.look(waits) {
             return Ok(true);
         }
         let now = clock::now();
-        match self.cluster.look(|state| UserLookup::in_state(state, request, now)) {
+        match self.decider.look(|state| UserLookup::in_state(state, request, now)) {
             // A copy of a request gets the same decision.
             UserLookup::Decided(_) => Ok(true),
             UserLookup::Unknown => Ok(false),
             UserLookup::User(context) => {
-                Ok(self.is_known(request, context.id) || self.has_fresh_passkey(&context)?)
+                Ok(self.is_known(request, context.id)
+                    || self.factors.has_fresh_passkey(&context)?)
             }
         }
     }
 
     fn is_known(&self, request: &Request, user: UserId) -> bool {
-        self.cluster.look(|state| {
+        self.decider.look(|state| {
             let origin = request.situation(state, None, state.time()).origin;
             state.is_known(request.asker, user, origin)
         })

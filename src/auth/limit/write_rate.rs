@@ -13,10 +13,10 @@ use watchword_core::command::{ChallengeReport, ContactFailure};
 use watchword_core::id::{ClientId, DeviceId, UserId};
 use watchword_core::login::challenge::open_challenge::OpenChallenge;
 use watchword_core::state::State;
-use watchword_core::{Applied, Command, Refusal};
+use watchword_core::{Applied, Refusal};
 
 use crate::limit::user_lock::UserLocks;
-use crate::{AppError, Error, Logins};
+use crate::{AppError, Error, Limits};
 
 /// How many first letters of a wrong activation code choose its limit.
 const PREFIX_LETTERS: usize = 4;
@@ -85,10 +85,10 @@ impl WriteLimits {
     }
 }
 
-impl Logins {
+impl Limits {
     /// Whether this node would refuse the next login of a program for its rate.
     pub fn is_above_rate(&self, client: ClientId) -> bool {
-        let rate = self.cluster.look(|state| state.client(client)?.pace.rate_per_second);
+        let rate = self.decider.look(|state| state.client(client)?.pace.rate_per_second);
         let programs = &self.write_limits.programs;
         rate.is_some_and(|rate| {
             programs.is_exhausted(&client, clock::monotonic(), per_second(rate))
@@ -100,23 +100,6 @@ impl Logins {
     /// be guessed.
     pub fn admits_trial(&self, user: UserId) -> bool {
         self.write_limits.trials.admits(user, clock::monotonic())
-    }
-
-    /// Proposes an outsider's command, unless `apply` would refuse it. A refused command costs no
-    /// entry.
-    pub(crate) async fn propose_unless_refused(
-        &self,
-        command: Command,
-    ) -> Result<Applied, AppError> {
-        let refusal = || self.cluster.state().foresee(clock::now(), command.clone()).err();
-        if refusal().is_some() {
-            // This node may be behind.
-            self.catch_up().await?;
-            if let Some(refusal) = refusal() {
-                return Ok(Applied::Refused(refusal));
-            }
-        }
-        Ok(self.propose(command).await?)
     }
 }
 

@@ -1,5 +1,4 @@
-//! What a front needs for a handshake that lives in the memory of one node: a way to reach that node,
-//! and a place to tell administrators why handshakes fail.
+//! Tells administrators why EAP handshakes fail.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -8,43 +7,8 @@ use std::time::Duration;
 
 use watchword_base::clock;
 use watchword_core::id::ClientId;
-use watchword_core::node::NodeId;
 
-use crate::{Logins, PeerRequest, RECENT};
-
-/// The round trips that a question to another node may take, with a new connection.
-const TRIPS: u32 = 4;
-
-impl Logins {
-    /// This node.
-    pub fn node(&self) -> NodeId {
-        self.cluster.replica().node_id()
-    }
-
-    /// Whether a handshake that begins here can be expected to end in a decision on this side. A node
-    /// that was drained still decides the logins that reach it.
-    pub fn can_decide(&self) -> bool {
-        self.is_ready() || self.cluster.replica().status().drained
-    }
-
-    /// Sends `question` to the full node `holder`, which needs at most the time `work` for its answer.
-    /// The question may arrive twice.
-    ///
-    /// # Errors
-    /// Why the node has not answered.
-    pub async fn ask_holder(
-        &self,
-        holder: NodeId,
-        question: PeerRequest<'_>,
-        work: Duration,
-    ) -> Result<Vec<u8>, String> {
-        let asked = self.cluster.replica().query_member(holder, question.to_bytes());
-        match tokio::time::timeout(self.cluster.timeout(work, TRIPS), asked).await {
-            Ok(answer) => answer.map_err(|error| error.to_string()),
-            Err(_) => Err(format!("node {holder} is not responding")),
-        }
-    }
-}
+use crate::RECENT;
 
 /// A handshake that has ended without an answer to a login.
 #[derive(Clone, Debug)]

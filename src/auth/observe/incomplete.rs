@@ -8,7 +8,7 @@
 //! reason, and all unknown names share a small pool: a flood of names displaces no user's notes.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
@@ -19,7 +19,7 @@ use watchword_core::id::UserId;
 use watchword_core::login::attempt::{Asker, Attempt, Attempts, Reason, Verdict};
 use watchword_core::time::Timestamp;
 
-use crate::{Error, Logins, Outcome, Request};
+use crate::{Error, Observations, Outcome, Request};
 
 /// Pause between two checks of the notes.
 const INTERVAL: Duration = Duration::from_secs(5);
@@ -60,10 +60,10 @@ pub(crate) struct Arrival {
     next_attempt: u64,
 }
 
-impl Logins {
+impl Observations {
     /// Call it before a request is examined.
     pub(crate) fn arrival(&self) -> Arrival {
-        let next_attempt = self.cluster.look(|state| state.attempts().next());
+        let next_attempt = self.decider.look(|state| state.attempts().next());
         Arrival { time: clock::now(), next_attempt }
     }
 
@@ -75,7 +75,7 @@ impl Logins {
         result: &Result<Outcome, Error>,
     ) {
         let prompt =
-            || Duration::from_secs(self.cluster.look(|it| it.settings().challenge_seconds()));
+            || Duration::from_secs(self.decider.look(|it| it.settings().challenge_seconds()));
         let (reason, wait) = match result {
             Ok(Outcome::Accept { .. } | Outcome::Reject { .. }) => return,
             Ok(Outcome::Challenge { seconds, .. }) => {
@@ -92,13 +92,13 @@ impl Logins {
         let Asker::Client(client) = request.asker else { return };
         // The log ends a push, an SMS or a call by itself. A fork's attempts have other numbers.
         let needs_note =
-            self.cluster.look(|state| state.open_challenges().of_request(request.id).is_none());
-        if !needs_note || self.cluster.is_fork() {
+            self.decider.look(|state| state.open_challenges().of_request(request.id).is_none());
+        if !needs_note || self.decider.is_fork() {
             return;
         }
-        let claim = self.conclusion_of(
-            request,
-            self.user_named(request),
+        let claim = request.conclusion(
+            &self.decider,
+            request.named_user(&self.decider),
             None,
             Finding::Failed(reason),
             None,
@@ -120,7 +120,7 @@ impl Logins {
 
     /// Adds this node's incomplete sign-ins to the sign-in log, until `stop`.
     #[compiled_here]
-    pub async fn record_incomplete(self, stop: CancellationToken) {
+    pub async fn record_incomplete(self: Arc<Self>, stop: CancellationToken) {
         let recording = async {
             loop {
                 tokio::time::sleep(INTERVAL).await;
@@ -130,7 +130,7 @@ impl Logins {
                         "cannot record incomplete sign-ins; will retry"
                     );
                     // A deputy may have decided them, and needs a moment to report that.
-                    while self.catch_up().await.is_err() {
+                    while self.decider.catch_up().await.is_err() {
                         tokio::time::sleep(INTERVAL).await;
                     }
                     tokio::time::sleep(Duration::from_millis(GRACE_MS)).await;
@@ -146,9 +146,9 @@ impl Logins {
             return Ok(());
         }
         // Another node may have decided them, or recorded them.
-        self.catch_up().await?;
+        self.decider.catch_up().await?;
         for logins in self.due(now).chunks(ENTRY_LOGINS_MAX) {
-            self.propose(RecordIncomplete(logins.to_vec()).into()).await?;
+            self.decider.propose(RecordIncomplete(logins.to_vec()).into()).await?;
         }
         self.incomplete.notes().retain(|note| note.deadline > now);
         Ok(())
@@ -159,7 +159,7 @@ impl Logins {
         if self.incomplete.notes().by_user.is_empty() {
             return Vec::new();
         }
-        let state = self.cluster.state();
+        let state = self.decider.state();
         let mut notes = self.incomplete.notes();
         notes.drop_continued(state.attempts());
         let due = notes.by_user.values().flatten().filter(|note| note.deadline <= now);

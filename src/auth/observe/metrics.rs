@@ -5,7 +5,7 @@ use watchword_base::balancer::HeaderProblem;
 use watchword_core::command::Decision;
 use watchword_core::login::attempt::{Acceptance, Verdict};
 
-use crate::Logins;
+use crate::Observations;
 
 /// Decided attempts, by `verdict` and `reason`.
 const ATTEMPTS: &str = "watchword_attempts_total";
@@ -71,13 +71,13 @@ pub(crate) fn count_web_refusal(cause: &'static str) {
     counter!(WEB_REFUSALS, "cause" => cause).increment(1);
 }
 
-impl Logins {
+impl Observations {
     /// Counts a decision, unless it repeats an earlier one or its login goes on.
     pub(crate) fn count(&self, decision: &Decision) {
         match decision.verdict {
             _ if decision.repeated => {}
             Verdict::Accepted(acceptance) => self.counters.of(acceptance).increment(1),
-            Verdict::Refused(_) if self.cluster.look(|state| state.went_on(decision.attempt)) => {}
+            Verdict::Refused(_) if self.decider.look(|state| state.went_on(decision.attempt)) => {}
             Verdict::Refused(reason) => {
                 let reason = reason.to_string();
                 counter!(ATTEMPTS, "verdict" => "refused", "reason" => reason).increment(1);

@@ -10,9 +10,10 @@ use std::time::Duration;
 
 use watchword_base::balancer::{BalancerRanges, Balancers, HeaderProblem};
 use watchword_base::clock;
+use watchword_directory::DirectoryError;
 
-use crate::Logins;
 use crate::observe::metrics::count_header_problem;
+use crate::{Error, Observations};
 
 /// How long a node remembers an error or a request after it was last seen.
 pub const RECENT: Duration = Duration::from_secs(10 * 60);
@@ -44,15 +45,23 @@ pub enum RecentError {
     ProxyHeader(HeaderProblem),
 }
 
-impl Logins {
+impl Observations {
     /// The load balancers that `section` of the node's file lists. Their problems are counted, and
     /// recorded as recent errors.
     pub fn balancers(&self, section: &'static str, ranges: &BalancerRanges) -> Balancers {
-        let logins = self.clone();
+        let errors = self.recent_errors.clone();
         Balancers::new(section, ranges).observed_by(move |problem| {
             count_header_problem(problem);
-            logins.recent_errors.record(RecentError::ProxyHeader(problem));
+            errors.record(RecentError::ProxyHeader(problem));
         })
+    }
+
+    /// Notes a directory that does not answer, for the node's status.
+    pub(crate) fn directory_failed(&self, error: DirectoryError) -> Error {
+        if let DirectoryError::Unreachable { directory, .. } = &error {
+            self.recent_errors.record(RecentError::Directory(directory.clone()));
+        }
+        Error::Directory(error)
     }
 }
 

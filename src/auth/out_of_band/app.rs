@@ -31,7 +31,7 @@ use zeroize::Zeroizing;
 use crate::factor::passcode::TypedPin;
 use crate::out_of_band::app_question::{ApprovalRequest, may_answer, needs_pin, questions};
 use crate::out_of_band::challenge_result::awaits_renewal;
-use crate::{Error, Logins};
+use crate::{Error, Prompts};
 
 /// Where nodes serve the app for phones.
 pub const APP_PAGE: &str = "/MultiFactorAuthMobile/";
@@ -213,7 +213,7 @@ pub fn code_digest(keys: &Keyring, code: &str) -> Result<CodeDigest, KeyError> {
     keys.digest("activation code", &[code.as_bytes()])
 }
 
-impl Logins {
+impl Prompts {
     /// Enrols an app with its user's activation code.
     ///
     /// # Errors
@@ -235,7 +235,7 @@ impl Logins {
         let device = DeviceId(self.keys.short_digest("app", &parts)?);
         // A wrong code costs no log entry. It does not delay others either: all who wait for a
         // fresh state share one answer.
-        let known = self.find(|state| {
+        let known = self.decider.find(|state| {
             let is_enrolled = state.app(device).is_some();
             let now = clock::now();
             let is_invited = state.activations().get(&digest, now).is_some()
@@ -252,7 +252,7 @@ impl Logins {
             let now = clock::now();
             state.activations().get(&digest, now).is_some_and(|it| state.is_portal_only(it, now))
         };
-        if !is_enrolled && self.cluster.look(needs_password) {
+        if !is_enrolled && self.decider.look(needs_password) {
             return Err(AppError::PasswordNeeded);
         }
         let label = label.trim().into();
@@ -309,7 +309,7 @@ impl Logins {
     }
 
     fn enrolled_app(&self, device: DeviceId) -> Result<EnrolledApp, AppError> {
-        let enrolled = self.cluster.look(|state| {
+        let enrolled = self.decider.look(|state| {
             let app = state.app(device)?;
             let user = state.user(app.user?)?;
             Some(EnrolledApp {
@@ -330,7 +330,7 @@ impl Logins {
     /// When the app is unknown or has not signed this.
     #[compiled_here]
     pub async fn approval_requests(
-        &self,
+        self: &Arc<Self>,
         device: DeviceId,
         time: Timestamp,
         signature: &[u8],
@@ -341,13 +341,13 @@ impl Logins {
             self.verify_app_signature(device, signature, &question_text(device, time)).await?;
         if timeout.is_zero() {
             let side = self.alone().unwrap_or_else(|| self.clone());
-            return Ok(side.cluster.look(|state| questions(state, user, device)));
+            return Ok(side.decider.look(|state| questions(state, user, device)));
         }
         let found = self.wait_on_either_side(|side| async move {
             let find = |state: &State| {
                 Some(questions(state, user, device)).filter(|questions| !questions.is_empty())
             };
-            side.waiting_phones.find(&side.cluster, user, find).await
+            side.waiting_phones.find(&side.decider, user, find).await
         });
         Ok(tokio::time::timeout(timeout, found).await.unwrap_or_default())
     }
@@ -377,7 +377,7 @@ impl Logins {
             // An app may be enrolled before there is a provider.
             (carriers.is_empty() || carriers.iter().any(reaches)).then_some(())
         };
-        if subscription.keys.is_some() && self.find(is_served).await?.is_none() {
+        if subscription.keys.is_some() && self.decider.find(is_served).await?.is_none() {
             return Err(AppError::Malformed(
                 "this browser's push service is not allowed; contact your administrator",
             ));
@@ -392,7 +392,7 @@ impl Logins {
     /// When the app has not signed this, the number is wrong, or the login was answered already.
     #[compiled_here]
     pub async fn answer_login(
-        &self,
+        self: &Arc<Self>,
         device: DeviceId,
         challenge: ChallengeId,
         word: AppAnswer,
@@ -414,13 +414,13 @@ impl Logins {
         pin: TypedPin,
         signature: &[u8],
     ) -> Result<(), AppError> {
-        let open = self.find(|state| state.open_challenges().get(challenge).cloned());
+        let open = self.decider.find(|state| state.open_challenges().get(challenge).cloned());
         let open = open.await?.ok_or(AppError::Refused(Refusal::ChallengeUnknown))?;
         let shown = open.explanation.clone().unwrap_or_default();
         let question = (challenge, open.expires);
         let text = answer_text(device, question, word, number, &shown);
         let user = self.verify_app_signature(device, signature, &text).await?;
-        let is_its = self.cluster.look(|state| may_answer(state, &open, device));
+        let is_its = self.decider.look(|state| may_answer(state, &open, device));
         if open.unanswered.user != Some(user) || !is_its {
             return Err(AppError::Refused(Refusal::ChallengeUnknown));
         }
@@ -465,13 +465,13 @@ impl Logins {
         open: &OpenChallenge,
         typed: TypedPin,
     ) -> Result<Option<u64>, AppError> {
-        let pin = self.cluster.look(|state| state.user(user)?.pin.as_deref().cloned());
+        let pin = self.decider.look(|state| state.user(user)?.pin.as_deref().cloned());
         let Some(pin) = pin.filter(|_| needs_pin(open)) else { return Ok(None) };
         self.write_limits.admit_pin_check(device)?;
         // Keyboards of phones may write other digits than ASCII.
         let typed = typed.and_then(|typed| digits(std::str::from_utf8(&typed).ok()?));
         let typed = typed.map(|typed| Zeroizing::new(typed.into_bytes()));
-        let is_right = self.is_pin(user, &pin, typed).await;
+        let is_right = self.factors.is_pin(user, &pin, typed).await;
         if is_right.map_err(|error| AppError::Internal(Box::new(error)))? {
             return Ok(Some(pin.revision));
         }
@@ -490,7 +490,7 @@ impl Logins {
         signature: &[u8],
         text: &str,
     ) -> Result<UserId, AppError> {
-        let found = self.find(|state| {
+        let found = self.decider.find(|state| {
             let app = state.app(device)?;
             let Kind::App { public_key, .. } = &app.kind else { return None };
             Some((app.user?, public_key.clone()))
@@ -498,12 +498,29 @@ impl Logins {
         let (user, key) = found.await?.ok_or(AppError::Unknown)?;
         // A link that comes and goes may have told the replica that the app was revoked.
         let is_revoked = |state: &State| state.app(device).is_none();
-        if self.cluster.is_fork() && self.cluster.replica().look(is_revoked) {
+        if self.decider.is_fork() && self.decider.replica().look(is_revoked) {
             return Err(AppError::Unknown);
         }
         let key = UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, key.as_bytes());
         let is_signed = key.verify(text.as_bytes(), signature).is_ok();
         if is_signed { Ok(user) } else { Err(AppError::Unknown) }
+    }
+
+    /// Proposes an outsider's command, unless `apply` would refuse it. A refused command costs no
+    /// entry.
+    pub(crate) async fn propose_unless_refused(
+        &self,
+        command: Command,
+    ) -> Result<Applied, AppError> {
+        let refusal = || self.decider.state().foresee(clock::now(), command.clone()).err();
+        if refusal().is_some() {
+            // This node may be behind.
+            self.decider.catch_up().await?;
+            if let Some(refusal) = refusal() {
+                return Ok(Applied::Refused(refusal));
+            }
+        }
+        Ok(self.decider.propose(command).await?)
     }
 }
 

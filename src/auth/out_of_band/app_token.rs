@@ -14,7 +14,7 @@ use watchword_core::time::Timestamp;
 use watchword_keys::{KeyError, Owner};
 
 use crate::out_of_band::app::check_time;
-use crate::{AppError, Logins};
+use crate::{AppError, Prompts};
 
 /// Octets of such a key, as RFC 4226 section 4 advises for HMAC-SHA-1.
 const KEY_BYTES: usize = 20;
@@ -24,7 +24,7 @@ pub fn app_key_text(device: DeviceId, time: Timestamp, key: &[u8]) -> String {
     format!("watchword app 1\npasscodes\n{device}\n{}\n{}", time.0, BASE64.encode(key))
 }
 
-impl Logins {
+impl Prompts {
     /// Takes the key by which an app makes passcodes.
     ///
     /// # Errors
@@ -44,11 +44,11 @@ impl Logins {
         self.verify_app_signature(device, signature, &app_key_text(device, time, key)).await?;
         if self.is_app_key(device, key)?.is_none() {
             let counts = |state: &State| state.device(device).is_some();
-            if !self.cluster.look(counts) {
+            if !self.decider.look(counts) {
                 return Err(AppError::Malformed("passcodes are not enabled for this app yet"));
             }
             let key = self.keys.seal(Owner::DeviceKey(device), key)?;
-            match self.propose(GiveAppKey { device, key }.into()).await? {
+            match self.decider.propose(GiveAppKey { device, key }.into()).await? {
                 Applied::Done => {}
                 Applied::Refused(refusal) => return Err(AppError::Refused(refusal)),
                 _ => return Err(AppError::UnexpectedResult),
@@ -64,7 +64,7 @@ impl Logins {
 
     /// Whether the passcodes of an app are made by `key`. `None`: it shows none.
     fn is_app_key(&self, device: DeviceId, key: &[u8]) -> Result<Option<bool>, KeyError> {
-        let held = self.cluster.look(|state| state.app_token(device)?.key().cloned());
+        let held = self.decider.look(|state| state.app_token(device)?.key().cloned());
         let open = |held| self.keys.open(Owner::DeviceKey(device), &held);
         let held = held.map(open).transpose()?;
         Ok(held.map(|held| verify_slices_are_equal(&held, key).is_ok()))

@@ -21,13 +21,13 @@ use watchword_core::login::attempt::Asker;
 use watchword_core::login::challenge::open_challenge;
 use watchword_core::login::challenge::open_challenge::OpenChallenge;
 use watchword_core::provider::{Gateway, Medium, ProviderEntry};
-use watchword_core::recording::Prompt;
+use watchword_core::recording::{Prompt, PromptKey, Recording};
 use watchword_core::state::State;
 use watchword_core::user::Pin;
 use watchword_core::user::device::{Contact, Device, Phone};
 use watchword_delivery::{Call, CallError, CallEvent, CallOutcome, Sound};
 
-use crate::Logins;
+use crate::Prompts;
 use crate::out_of_band::call_dialogue::{Dialogue, DialogueState, DialogueStep, NextPrompt};
 use crate::out_of_band::voice_webhook::voice_url;
 use crate::out_of_band::waiting::wait_for;
@@ -81,7 +81,7 @@ pub(crate) struct CalledUser {
     pub(crate) language: Language,
 }
 
-impl Logins {
+impl Prompts {
     /// Calls the user's phones one after the other until somebody answers, and proposes the
     /// answer to the challenge. Phones that rang in vain are left out. `why` says why the
     /// attempts before have failed.
@@ -115,7 +115,7 @@ impl Logins {
     async fn call_phones(&self, challenge: ChallengeId, mut why: ContactFailure) -> UserCallResult {
         self.wait_for_line(challenge).await;
         let Some(callee) = self.callee(challenge).await else { return UserCallResult::Over };
-        let (carriers, settings) = self.cluster.look(|state| {
+        let (carriers, settings) = self.decider.look(|state| {
             self.backends.deliveries.forget_all_but(state);
             (state.carriers(Medium::Call), state.settings().clone())
         });
@@ -162,7 +162,7 @@ impl Logins {
                 .is_some_and(|(open, user)| all.asking(user).any(|other| is_earlier(open, other)));
             (!is_busy).then_some(())
         };
-        drop(timeout(LINE_TIMEOUT, wait_for(&self.cluster, is_free)).await);
+        drop(timeout(LINE_TIMEOUT, wait_for(&self.decider, is_free)).await);
     }
 
     /// Reports that `device` was called in vain. Returns whether this node calls the next
@@ -197,7 +197,7 @@ impl Logins {
                 language: settings.language_of(record),
             })
         };
-        self.find(find).await.ok().flatten()
+        self.decider.find(find).await.ok().flatten()
     }
 
     /// The logins whose calling node has ended. If a provider makes calls itself, this returns
@@ -214,7 +214,7 @@ impl Logins {
             open_challenge::ChallengeMethod::Call { by } => {
                 ends && open.approved.is_none()
                     && is_old(open)
-                    && !self.cluster.replica().may_run(by)
+                    && !self.decider.replica().may_run(by)
             }
             _ => false,
         };
@@ -224,7 +224,7 @@ impl Logins {
     /// Waits until a login is decided.
     async fn decided(&self, challenge: ChallengeId) {
         let is_over = |state: &State| state.open_challenges().get(challenge).is_none();
-        wait_for(&self.cluster, |state| is_over(state).then_some(())).await;
+        wait_for(&self.decider, |state| is_over(state).then_some(())).await;
     }
 
     /// Speaks with the person who has answered. `Some`: probably nobody was there, for this reason.
@@ -234,7 +234,7 @@ impl Logins {
         callee: &CalledUser,
         phone: DeviceId,
     ) -> Option<ContactFailure> {
-        let sound = |prompt| self.cluster.look(|state| Sound::of(state, (callee.language, prompt)));
+        let sound = |prompt| self.decider.look(|state| Sound::of(state, (callee.language, prompt)));
         let (mut prompt, mut progress) = (callee.prompt(DialogueStep::Login), DialogueState::FIRST);
         // The reason if the call ends now. Answering machines hang up, too.
         let mut ended_by = ContactFailure::HungUp;
@@ -275,6 +275,11 @@ impl Logins {
                 }
             }
         }
+    }
+
+    /// The recording that an administrator has made for calls, if there is one.
+    pub fn recording(&self, spoken: PromptKey) -> Option<Recording> {
+        self.decider.look(|state| state.recording(spoken).cloned())
     }
 }
 

@@ -22,7 +22,7 @@ use zeroize::Zeroizing;
 
 use crate::out_of_band::call::CalledUser;
 use crate::out_of_band::challenge_result::awaits_renewal;
-use crate::{Error, Logins};
+use crate::{Error, Prompts};
 
 /// How often a user may press something wrong, or nothing, in one call.
 const TRIES: u8 = 3;
@@ -124,7 +124,7 @@ impl CalledUser {
     }
 }
 
-impl Logins {
+impl Prompts {
     /// Processes the keys that the user has pressed before `#`, or the reason why there are none.
     pub(crate) async fn process_keys(
         &self,
@@ -191,10 +191,10 @@ impl Logins {
             return Ok(self.give_up(dialogue, ContactFailure::WrongKeys).await);
         }
         let typed = Zeroizing::new(typed.as_bytes().to_vec());
-        if self.is_pin(callee.user, pin, Some(typed)).await? {
+        if self.factors.is_pin(callee.user, pin, Some(typed)).await? {
             let old = pin.revision;
             // A fork takes no new PIN. It refuses an expired one, and counts no failure.
-            return Ok(match changes && !self.cluster.is_fork() {
+            return Ok(match changes && !self.decider.is_fork() {
                 true if self.may_renew(callee, old).await? => {
                     dialogue.ask(DialogueStep::NewPin { old })
                 }
@@ -230,12 +230,12 @@ impl Logins {
             ContactFailure::WrongKeys,
         );
         let Some(pin) = digits(&keys).map(Zeroizing::new) else { return Ok(unfit.await) };
-        let typed = self.new_pin_digest(callee.open.id, &pin)?;
+        let typed = self.factors.new_pin_digest(callee.open.id, &pin)?;
         let Some(first) = first else {
             if !self.may_renew(callee, old).await? {
                 return Ok(self.give_up(dialogue, ContactFailure::WrongKeys).await);
             }
-            return Ok(match self.try_pin(callee.user, &pin).await? {
+            return Ok(match self.factors.try_pin(callee.user, &pin).await? {
                 Ok(()) => dialogue.ask(DialogueStep::PinAgain { old, typed }),
                 Err(_) => unfit.await,
             });
@@ -244,7 +244,7 @@ impl Logins {
             return Ok(unfit.await);
         }
         let (user, challenge) = (callee.user, callee.open.id);
-        let pin = self.hashed_pin(user, &pin, false).await?;
+        let pin = self.factors.hashed_pin(user, &pin, false).await?;
         let shown_by = PinLogin::Call { challenge, phone };
         let approves = ChallengeReport::Approved(Approval { device: phone, pin: None });
         let renew = RenewPin { user, old, shown_by, pin }.into();
@@ -255,8 +255,8 @@ impl Logins {
     /// Whether the user may still replace the PIN with revision `old`. If the PIN was changed or
     /// the user is locked, the call must not go on: it would reveal whether a PIN is right.
     async fn may_renew(&self, callee: &CalledUser, old: u64) -> Result<bool, Error> {
-        self.catch_up().await?;
-        Ok(self.cluster.look(|state| {
+        self.decider.catch_up().await?;
+        Ok(self.decider.look(|state| {
             let now = clock::now().max(state.time());
             state.open_challenges().get(callee.open.id).is_some()
                 && state.user(callee.user).is_some_and(|user| {

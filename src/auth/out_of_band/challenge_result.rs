@@ -1,5 +1,6 @@
 //! Proposes how an out-of-band challenge has ended: with the answer of the user, or unanswered.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
@@ -11,7 +12,7 @@ use watchword_core::login::attempt::{Acceptance, Reason, Verdict};
 use watchword_core::login::challenge::open_challenge::OpenChallenge;
 use watchword_core::{Applied, Command, Refusal};
 
-use crate::Logins;
+use crate::Prompts;
 use crate::limit::write_rate::without_effect;
 use crate::out_of_band::waiting::decision;
 
@@ -25,7 +26,7 @@ pub(super) fn awaits_renewal(reason: Reason) -> bool {
     matches!(reason, Reason::PinExpired | Reason::PasswordExpired | Reason::PasswordMustChange)
 }
 
-impl Logins {
+impl Prompts {
     /// Proposes an answer to a challenge, from an app or a phone.
     pub(crate) async fn answer_challenge(
         &self,
@@ -49,17 +50,17 @@ impl Logins {
     ) -> Result<Applied, ProposeError> {
         let applied = {
             let _turn = self.write_limits.lock_challenge(open).await;
-            match self.cluster.look(|state| without_effect(state, open, answer)) {
+            match self.decider.look(|state| without_effect(state, open, answer)) {
                 Some(applied) => applied,
                 // Each entry counts one wrong PIN, so it is never proposed twice.
                 None if matches!(answer, ChallengeReport::WrongPin(_)) => {
-                    self.cluster.propose(command).await?
+                    self.decider.propose_once(command).await?
                 }
-                None => self.propose(command).await?,
+                None => self.decider.propose(command).await?,
             }
         };
         if let Applied::Concluded(decision) = &applied {
-            self.count(decision);
+            self.observations.count(decision);
         }
         // The entry may have been proposed twice, because the fate of the first proposal was
         // unknown.
@@ -92,7 +93,7 @@ impl Logins {
 
     /// The decision on a login, if this answer has led to it.
     fn decided_by(&self, open: &OpenChallenge, answer: ChallengeReport) -> Option<Decision> {
-        let decision = decision(&self.cluster, open.unanswered.request)?;
+        let decision = decision(&self.decider, open.unanswered.request)?;
         let is_so = match (answer, decision.verdict) {
             (
                 ChallengeReport::Approved(by),
@@ -113,7 +114,7 @@ impl Logins {
     /// Until `stop`, concludes logins that nobody has answered in time, and logins whose calling
     /// node has ended. Only the leader does this.
     #[compiled_here]
-    pub async fn conclude_unanswered(self, stop: CancellationToken) {
+    pub async fn conclude_unanswered(self: Arc<Self>, stop: CancellationToken) {
         let mut look = tokio::time::interval(EXPIRY_INTERVAL);
         loop {
             tokio::select! {
@@ -127,11 +128,11 @@ impl Logins {
 
     /// Concludes some of them. Returns whether there may be more.
     async fn conclude_expired(&self) -> bool {
-        if !self.cluster.leads() {
+        if !self.decider.leads() {
             return false;
         }
         let now = clock::now();
-        let commands: Vec<_> = self.cluster.look(|state| {
+        let commands: Vec<_> = self.decider.look(|state| {
             let unanswered =
                 state.open_challenges().expired(now).map(|id| (id, ChallengeReport::None));
             let abandoned = self.abandoned_calls(state);
@@ -145,11 +146,11 @@ impl Logins {
         if commands.is_empty() {
             return false;
         }
-        match self.cluster.propose_many(commands).await {
+        match self.decider.propose_many(commands).await {
             Ok(applied) => {
                 for applied in &applied {
                     if let Applied::Concluded(decision) = applied {
-                        self.count(decision);
+                        self.observations.count(decision);
                     }
                 }
                 is_full && applied.iter().any(|one| matches!(one, Applied::Concluded(_)))

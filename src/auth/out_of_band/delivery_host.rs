@@ -1,5 +1,7 @@
 //! Accepts the hosts through which this node reaches its providers.
 
+use std::sync::Arc;
+
 use tokio::sync::mpsc;
 use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
@@ -7,13 +9,13 @@ use watchword_base::balancer::Connection;
 use watchword_base::error_chain::chain;
 use watchword_base::{compiled_here, log_throttle};
 
-use crate::Logins;
+use crate::Prompts;
 
-impl Logins {
+impl Prompts {
     /// Accepts hosts through which this node reaches its providers, until `stop`.
     #[compiled_here]
     pub async fn accept_delivery_hosts(
-        self,
+        self: Arc<Self>,
         mut hosts: mpsc::Receiver<TlsStream<Connection>>,
         stop: CancellationToken,
     ) {
@@ -21,7 +23,7 @@ impl Logins {
             let (one, stop) = (self.clone(), stop.clone());
             tokio::spawn(async move {
                 let is_known = |digest: &[u8; 32]| {
-                    one.cluster.look(|state| {
+                    one.decider.look(|state| {
                         state.providers().iter().any(|(_, one)| one.fields.through.contains(digest))
                     })
                 };

@@ -11,25 +11,25 @@ use watchword_core::login::challenge::open_challenge::OpenChallenge;
 use watchword_core::provider::Medium;
 
 use crate::out_of_band::application;
-use crate::{Logins, fraud_letter};
+use crate::{Prompts, fraud_letter};
 
 /// How long the node tries to send the mail. Some servers accept the first mail from an unknown
 /// sender only after minutes.
 const MAIL_TIMEOUT: Duration = Duration::from_secs(3_600);
 
-impl Logins {
+impl Prompts {
     /// Sends the mail if `verdict` says that the user has reported a fraud.
     pub(crate) fn notify(&self, open: &OpenChallenge, verdict: Verdict) {
         if verdict == Verdict::Refused(Reason::FraudReported) {
             let asking = &open.unanswered;
-            let application = self.cluster.look(|state| application(state, asking.asker));
+            let application = self.decider.look(|state| application(state, asking.asker));
             self.mail_fraud_report(&asking.username, &application, &asking.remote);
         }
     }
 
     /// Sends the mail about a login of `user` to `application`, from the address `remote`.
     pub fn mail_fraud_report(&self, user: &str, application: &str, remote: &str) {
-        let (carriers, mails) = self.cluster.look(|state| {
+        let (carriers, mails) = self.decider.look(|state| {
             let settings = state.settings();
             let report = [user, application, remote];
             let letter = fraud_letter(settings, settings.user_language(), report, clock::now());

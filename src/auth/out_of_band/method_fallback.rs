@@ -29,7 +29,7 @@ use crate::out_of_band::application;
 use crate::out_of_band::call::{UserCallResult, all_calls_unanswered};
 use crate::out_of_band::sms_reply::report_url;
 use crate::out_of_band::waiting::wait_for;
-use crate::{Error, Logins};
+use crate::{Error, Prompts};
 
 /// Pause before the node proposes the result of a login again.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -88,7 +88,7 @@ impl ContactPlan {
     }
 }
 
-impl Logins {
+impl Prompts {
     /// Plans how to ask the user in this way.
     pub(crate) fn plan(
         &self,
@@ -97,9 +97,9 @@ impl Logins {
     ) -> Result<ContactPlan, Error> {
         let &MethodFallback { id, shows_number, .. } = fallback;
         let passcode = random_passcode()?;
-        let digest = || self.text_digest(id, &passcode);
+        let digest = || self.factors.text_digest(id, &passcode);
         let asked = match channel {
-            Channel::Call => ChallengeMethod::Call { by: self.cluster.replica().instance() },
+            Channel::Call => ChallengeMethod::Call { by: self.decider.replica().instance() },
             Channel::Text(phone) => {
                 ChallengeMethod::Text { phone, passcode: digest()?, is_due: true }
             }
@@ -108,7 +108,7 @@ impl Logins {
                 number: if shows_number { Some(random_number()?) } else { None },
             },
         };
-        let seconds = self.cluster.look(|state| {
+        let seconds = self.decider.look(|state| {
             let settings = state.settings();
             match asked {
                 ChallengeMethod::Text { .. } => settings.text_seconds(),
@@ -124,7 +124,7 @@ impl Logins {
     /// Asks the user by `plan`. If that fails, tries the next way. Meanwhile the log says that the
     /// user is asked by `from`.
     pub(crate) fn contact_user(
-        self,
+        self: Arc<Self>,
         mut fallback: MethodFallback,
         mut plan: ContactPlan,
         mut from: ChallengeMethod,
@@ -206,12 +206,13 @@ impl Logins {
         self.report_with_retry(id, ChallengeReport::Unreached(why)).await;
     }
 
-    /// Like [`Logins::try_answer_challenge`], but tries again until it succeeds or the challenge is
+    /// Like [`Prompts::try_answer_challenge`], but tries again until it succeeds or the challenge is
     /// over. No other node knows the result. Without it, the log would say that the user has not
     /// answered, although nobody has asked.
     async fn report_with_retry(&self, id: ChallengeId, answer: ChallengeReport) -> Option<Applied> {
         loop {
-            let open = self.open_challenge(id).filter(|open| open.expires > clock::now())?;
+            let open =
+                self.decider.open_challenge(id).filter(|open| open.expires > clock::now())?;
             match self.try_answer_challenge(&open, answer).await {
                 None => tokio::time::sleep(RETRY_PAUSE).await,
                 applied => return applied,
@@ -220,7 +221,7 @@ impl Logins {
     }
 
     /// Calls the user, and tries the next way if nobody is there.
-    async fn call_first(self, mut fallback: MethodFallback, from: ChallengeMethod) {
+    async fn call_first(self: Arc<Self>, mut fallback: MethodFallback, from: ChallengeMethod) {
         let id = fallback.id;
         match self.call_user(id, fallback.why).await {
             UserCallResult::Over => return,
@@ -238,14 +239,14 @@ impl Logins {
     }
 
     /// Tries the next way if the text does not arrive that the user should answer.
-    async fn after_loss(self, mut fallback: MethodFallback, from: ChallengeMethod) {
+    async fn after_loss(self: Arc<Self>, mut fallback: MethodFallback, from: ChallengeMethod) {
         if self.fails(fallback.id, from).await {
             fallback.why = ContactFailure::Refused;
             self.contact_next(fallback, from).await;
         }
     }
 
-    async fn contact_next(self, mut fallback: MethodFallback, from: ChallengeMethod) {
+    async fn contact_next(self: Arc<Self>, mut fallback: MethodFallback, from: ChallengeMethod) {
         match self.next_plan(&mut fallback) {
             Some(plan) => self.contact_user(fallback, plan, from).await,
             None => self.unreached(fallback.id, fallback.why).await,
@@ -255,7 +256,7 @@ impl Logins {
     /// Waits until the way `asked` has failed. Returns `false` if the login ends before, or turns
     /// to another way.
     async fn fails(&self, id: ChallengeId, asked: ChallengeMethod) -> bool {
-        let failed = wait_for(&self.cluster, |state| {
+        let failed = wait_for(&self.decider, |state| {
             let open = state.open_challenges().get(id).filter(|open| open.asked == asked);
             open.map_or(Some(false), |open| has_failed(state, open).then_some(true))
         });
@@ -273,7 +274,7 @@ impl Logins {
         plan: &ContactPlan,
     ) -> Result<(), ContactFailure> {
         let &MethodFallback { id, asker, until, .. } = fallback;
-        let found = self.cluster.look(|state| {
+        let found = self.decider.look(|state| {
             self.backends.deliveries.forget_all_but(state);
             state.open_challenges().get(id)?;
             let device = state.device_for(asker, phone)?;

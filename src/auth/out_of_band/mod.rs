@@ -10,6 +10,7 @@ pub(crate) mod call;
 pub(crate) mod call_dialogue;
 mod challenge_result;
 mod delivery_host;
+mod fork;
 pub(crate) mod fraud_mail;
 pub(crate) mod letters;
 pub(crate) mod method_fallback;
@@ -25,6 +26,7 @@ use std::time::Duration;
 use std::vec;
 
 use smol_str::SmolStr;
+use tokio::sync::watch;
 use watchword_base::{clock, random};
 use watchword_cluster::ProposeError;
 use watchword_core::Applied;
@@ -36,23 +38,28 @@ use watchword_core::history::event::BY_TEST;
 use watchword_core::id::{ChallengeId, UserId};
 use watchword_core::login::attempt::{Asker, Reason, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::login::challenge::open_challenge::{
-    ChallengeMethod, LoginMark, OpenChallenge, SmsDigest,
-};
+use watchword_core::login::challenge::open_challenge::ChallengeMethod;
 use watchword_core::mutant::Mutant;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
+use watchword_keys::Keyring;
 
 use crate::factor::credential_split::MethodChoice;
 use crate::factor::method_order::Channel;
+use crate::limit::write_rate::WriteLimits;
+use crate::logins::NodeParts;
+use crate::out_of_band::call::Calls;
 use crate::out_of_band::method_fallback::{ContactPlan, MethodFallback};
-use crate::out_of_band::sms_reply::lost_texts;
-use crate::out_of_band::waiting::{WaitEnd, wait_for};
+use crate::out_of_band::sms_reply::{SeenReplies, lost_texts};
+use crate::out_of_band::waiting::{WaitEnd, WaitingRequests, wait_for};
+use crate::out_of_band::waiting_phones::WaitingPhones;
 use crate::reply::challenge::{Expected, PendingLogin, PromptKind};
 use crate::reply::prompt::{passcode_prompt, prompt, text_prompt};
-use crate::retry::pending_login;
-use crate::{Error, Logins, Outcome, RelayedReply, Request};
+use crate::retry::Retries;
+use crate::{
+    Backends, Decider, Error, Factors, Observations, Outcome, RelayedReply, Replies, Request,
+};
 
 /// How long the node waits for an entry whose fate is unknown.
 const OPENED_LATE: Duration = Duration::from_secs(30);
@@ -85,11 +92,55 @@ pub(crate) struct OutOfBandLogin {
     pub(crate) reply_attributes: Option<RelayedReply>,
 }
 
-impl Logins {
+/// Asks users by push notification, SMS and call, and takes their answers.
+pub struct Prompts {
+    /// The state that these prompts are in.
+    pub decider: Decider,
+    keys: Arc<Keyring>,
+    backends: Backends,
+    write_limits: Arc<WriteLimits>,
+    factors: Arc<Factors>,
+    replies: Arc<Replies>,
+    retries: Arc<Retries>,
+    observations: Arc<Observations>,
+    pub(crate) waiting: Arc<WaitingRequests>,
+    waiting_phones: Arc<WaitingPhones>,
+    seen_replies: SeenReplies,
+    calls: Arc<Calls>,
+    /// The prompts on the fork, while this node decides alone.
+    fork: watch::Sender<Option<Arc<Prompts>>>,
+}
+
+impl Prompts {
+    pub(crate) fn new(
+        node: &NodeParts,
+        decider: &Decider,
+        factors: &Arc<Factors>,
+        replies: &Arc<Replies>,
+        retries: &Arc<Retries>,
+        observations: &Arc<Observations>,
+    ) -> Self {
+        Self {
+            decider: decider.clone(),
+            keys: node.keys.clone(),
+            backends: node.backends.clone(),
+            write_limits: node.write_limits.clone(),
+            factors: factors.clone(),
+            replies: replies.clone(),
+            retries: retries.clone(),
+            observations: observations.clone(),
+            waiting: Arc::default(),
+            waiting_phones: Arc::default(),
+            seen_replies: SeenReplies::default(),
+            calls: node.calls.clone(),
+            fork: watch::Sender::default(),
+        }
+    }
+
     /// Asks the user, or continues to wait for the answer. `None`: the request must be examined
     /// again.
     pub(crate) async fn ask_out_of_band(
-        &self,
+        self: &Arc<Self>,
         request: &Request,
         received: Timestamp,
         login: OutOfBandLogin,
@@ -117,7 +168,7 @@ impl Logins {
             shows_number,
             channels,
             why: ContactFailure::Undelivered,
-            lost: self.cluster.look(|state| lost_texts(state, user)),
+            lost: self.decider.look(|state| lost_texts(state, user)),
         };
         let plan = self.plan(&fallback, channel)?;
         let asked = if fallback.has_channel() { plan.asked_first() } else { plan.asked };
@@ -127,19 +178,20 @@ impl Logins {
         let exempts_undelivered =
             request.policy.exemptions.undelivered && request.is_name_authentic(first);
         let is_answered = !asked.tells() || exempts_undelivered;
-        let reply =
-            self.seal_reply_attributes(request, reply_attributes.as_ref().filter(|_| is_answered))?;
+        let reply = self
+            .replies
+            .seal_reply_attributes(request, reply_attributes.as_ref().filter(|_| is_answered))?;
         let finding = Finding::Failed(Reason::Unanswered);
         // A request that polls waits until a text is sent, but not for the end of a call.
         let sees_failure = !request.is_polling || asked.texted().is_some();
-        let follow_up = self.follow_up(request, has_token && sees_failure);
-        let claim = self.conclusion_of(request, Some(user), challenge, finding, reply);
+        let follow_up = request.follow_up(has_token && sees_failure);
+        let claim = request.conclusion(&self.decider, Some(user), challenge, finding, reply);
         let open = StartChallenge {
             id,
             unanswered: LoginClaim { follow_up, ..claim },
             first,
             asked,
-            mark: self.login_mark(request, user, Some((asked, choice)), challenge)?,
+            mark: self.retries.login_mark(request, user, Some((asked, choice)), challenge)?,
             received,
             for_ms: plan.for_ms,
             exempts_undelivered,
@@ -153,14 +205,14 @@ impl Logins {
         let opened = match opening.await.map_err(|_| Error::UnexpectedResult)?? {
             Applied::Opened(opened) => opened,
             Applied::Concluded(decision) => {
-                self.count(&decision);
+                self.observations.count(&decision);
                 return self
                     .outcome_or_fallback(request, prompted_login, has_token, decision)
                     .await
                     .map(Some);
             }
             Applied::Stale => {
-                self.catch_up().await?;
+                self.decider.catch_up().await?;
                 return Ok(None);
             }
             _ => return Err(Error::UnexpectedResult),
@@ -175,11 +227,11 @@ impl Logins {
         if let Some(bind) = &request.bind {
             bind.note_asked();
         }
-        match self.waiting.end(&self.cluster, request.id).await? {
+        match self.waiting.end(&self.decider, request.id).await? {
             WaitEnd::Decided(decision) => {
                 // The node that gets the answer counts only the first bind of a burst.
                 if request.bind.is_some() && opened.id != id {
-                    self.count(&Decision { repeated: false, ..decision });
+                    self.observations.count(&Decision { repeated: false, ..decision });
                 }
                 self.outcome_or_fallback(request, prompted_login, has_token, decision).await
             }
@@ -204,25 +256,25 @@ impl Logins {
             Verdict::Refused(reason)
                 if has_token
                     && reason.is_unreached()
-                    && self.may_be_challenged(request, Some(prompted_login.user)) =>
+                    && self.replies.may_be_challenged(request, Some(prompted_login.user)) =>
             {
                 self.ask_for_token(request, prompted_login).await
             }
-            _ => self.outcome(request, decision, prompted_login.reply_attributes).await,
+            _ => self.replies.outcome(request, decision, prompted_login.reply_attributes).await,
         }
     }
 
     /// Opens the challenge. If this entry has opened it, the node also reaches the user. It returns
     /// when a text has been sent, but does not wait for an app or a call.
     async fn open(
-        self,
+        self: Arc<Self>,
         open: StartChallenge,
         plan: ContactPlan,
         mut fallback: MethodFallback,
     ) -> Result<Applied, ProposeError> {
         let (id, request, asked) = (open.id, open.unanswered.request, open.asked);
         let continues = open.unanswered.challenge.is_some_and(|challenge| challenge.id == id);
-        let applied = match self.propose(open.into()).await {
+        let applied = match self.decider.propose(open.into()).await {
             Err(ProposeError::OutcomeUnknown) => self.opened_late(id).await?,
             applied => applied?,
         };
@@ -235,21 +287,17 @@ impl Logins {
         // belong to a second proposal, if the fate of the first was unknown, and the login may have
         // continued with another request since.
         let id = fallback.id;
-        if continues || self.open_challenge(id).is_none() {
+        if continues || self.decider.open_challenge(id).is_none() {
             return Ok(applied);
         }
         self.clone().contact_user(fallback, plan, asked).await;
         // The login may have continued with another request since. Then this request is decided.
-        let decided = waiting::decision(&self.cluster, request).map(Applied::Concluded);
+        let decided = waiting::decision(&self.decider, request).map(Applied::Concluded);
         Ok(decided.or_else(|| self.opened(id)).unwrap_or(applied))
     }
 
-    pub(crate) fn open_challenge(&self, id: ChallengeId) -> Option<Arc<OpenChallenge>> {
-        self.cluster.look(|state| state.open_challenges().get(id).cloned())
-    }
-
     fn opened(&self, id: ChallengeId) -> Option<Applied> {
-        self.open_challenge(id).map(|open| Applied::Opened(OpenedChallenge::of(&open)))
+        self.decider.open_challenge(id).map(|open| Applied::Opened(OpenedChallenge::of(&open)))
     }
 
     /// Waits for the entry that opens the challenge `id`, because its fate is unknown. A copy of
@@ -258,7 +306,7 @@ impl Logins {
         let opened = |state: &State| {
             state.open_challenges().get(id).map(|open| Applied::Opened(OpenedChallenge::of(open)))
         };
-        let found = tokio::time::timeout(OPENED_LATE, wait_for(&self.cluster, opened)).await;
+        let found = tokio::time::timeout(OPENED_LATE, wait_for(&self.decider, opened)).await;
         found.ok().flatten().ok_or(ProposeError::OutcomeUnknown)
     }
 
@@ -269,7 +317,7 @@ impl Logins {
         prompted_login: PromptedLogin,
     ) -> Result<Outcome, Error> {
         let PromptedLogin { user, first, challenge, reply_attributes } = prompted_login;
-        let (cluster, seconds, prompt) = self.cluster.look(|state| {
+        let (cluster, seconds, prompt) = self.decider.look(|state| {
             let prompt = passcode_prompt(state, request.asker, state.user(user).map(Arc::as_ref));
             (state.decider_id(), state.settings().challenge_seconds(), prompt)
         });
@@ -279,12 +327,12 @@ impl Logins {
         let challenge = ChallengeRef { id: ChallengeRef::going_on_from(request.id), expires };
         let expected = Expected::Factor { first, prompted: PromptKind::Passcode };
         let login = PendingLogin::new(cluster, user, challenge, expected);
-        let login = self.hold_reply_attributes(request, login, reply_attributes).await?;
+        let login = self.replies.hold_reply_attributes(request, login, reply_attributes).await?;
         request.trace_step(format_args!(
             "second factor: the user is unreachable; prompting for a token passcode"
         ));
-        let outcome = self.issue_challenge(request, login, prompt)?;
-        self.store_challenge(request, outcome).await
+        let outcome = self.replies.issue_challenge(request, login, prompt)?;
+        self.retries.store_challenge(request, outcome).await
     }
 
     /// Answers with a challenge that tells the user what to do. The login continues when the user
@@ -299,7 +347,7 @@ impl Logins {
         let (prompted, prompt) = match opened.asked {
             ChallengeMethod::Text { phone, .. } => {
                 request.trace_step(format_args!("second factor: sending a passcode by SMS"));
-                let prompt = self.cluster.look(|state| {
+                let prompt = self.decider.look(|state| {
                     let user = state.user(user).map(Arc::as_ref);
                     text_prompt(state, request.asker, user, phone)
                 });
@@ -310,7 +358,7 @@ impl Logins {
                 request.trace_step(format_args!(
                     "second factor: number matching; enter {number} in the app"
                 ));
-                let prompt = self.cluster.look(|state| {
+                let prompt = self.decider.look(|state| {
                     let user = state.user(user).map(Arc::as_ref);
                     let number = [("{number}", &*number.to_string())];
                     prompt(state, request.asker, user, Settings::prompt_app, &number)
@@ -321,44 +369,12 @@ impl Logins {
                 return Err(Error::UnexpectedResult);
             }
         };
-        let cluster = self.cluster.look(|state| state.decider_id());
+        let cluster = self.decider.look(|state| state.decider_id());
         let challenge = ChallengeRef { id: opened.id, expires: opened.expires };
         let login =
             PendingLogin::new(cluster, user, challenge, Expected::Factor { first, prompted });
-        let login = self.hold_reply_attributes(request, login, reply_attributes).await?;
-        self.issue_challenge(request, login, prompt)
-    }
-
-    /// The digest of a passcode that was texted for the challenge `id`.
-    pub(crate) fn text_digest(&self, id: ChallengeId, passcode: &str) -> Result<SmsDigest, Error> {
-        self.keys.short_digest("text", &[&id.0, passcode.as_bytes()]).map_err(Error::Challenge)
-    }
-
-    /// The mark of a login. Two requests with the same mark belong to one login. The mark depends
-    /// on the session that the client describes. If the login shows a number, each request has a
-    /// mark of its own: an attacker who begins another login must not see the number that this user
-    /// approves. If the request answers a question, or contains something in place of a password,
-    /// the mark depends on that instead.
-    pub(crate) fn login_mark(
-        &self,
-        request: &Request,
-        user: UserId,
-        asked: Option<(ChallengeMethod, Option<MethodChoice>)>,
-        answered: Option<ChallengeRef>,
-    ) -> Result<LoginMark, Error> {
-        let client = request.asker.client().map_or(request.id.0, |client| client.0);
-        let shows_number = matches!(asked, Some((ChallengeMethod::App { number: Some(_) }, _)));
-        let session = request.session.as_ref().filter(|_| !shows_number);
-        let session = session.map_or(&request.id.0[..], |session| &session.place);
-        let sent = pending_login::response_bytes(request);
-        let session = sent.as_deref().unwrap_or(session);
-        let session = answered.as_ref().map_or(session, |question| &question.id.0);
-        let choice = match asked {
-            Some((_, Some(MethodChoice::Method(method)))) => method.name(),
-            Some((_, Some(MethodChoice::Questions) | None)) | None => "",
-        };
-        let parts = [&client[..], &user.0, session, choice.as_bytes()];
-        self.keys.short_digest("login", &parts).map_err(Error::Challenge)
+        let login = self.replies.hold_reply_attributes(request, login, reply_attributes).await?;
+        self.replies.issue_challenge(request, login, prompt)
     }
 }
 

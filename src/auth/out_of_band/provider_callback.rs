@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use watchword_core::provider::Medium;
 
-use crate::{AppError, Logins};
+use crate::{AppError, Prompts};
 
 /// A report of a provider.
 pub struct ProviderCallback<'a> {
@@ -24,7 +24,7 @@ impl ProviderCallback<'_> {
     }
 }
 
-impl Logins {
+impl Prompts {
     /// Checks that a provider for `medium` has signed `callback`. Returns the address at which
     /// phones and providers reach the nodes.
     pub(crate) fn verify_callback(
@@ -32,7 +32,7 @@ impl Logins {
         medium: Medium,
         callback: &ProviderCallback<'_>,
     ) -> Result<Arc<str>, AppError> {
-        let (carriers, url, previous) = self.cluster.look(|state| {
+        let (carriers, url, previous) = self.decider.look(|state| {
             (state.carriers(medium), state.settings().app_url(), state.settings().previous_url())
         });
         let servers = [Some(&url), previous.as_ref()].into_iter().flatten();

@@ -4,6 +4,7 @@
 //! push contains only the id of the login, because it passes through the push service of the
 //! phone's browser.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -22,7 +23,7 @@ use watchword_keys::{KeyError, Owner};
 use zeroize::Zeroizing;
 
 use crate::out_of_band::app::{check_time, test_push_text};
-use crate::{AppError, Logins};
+use crate::{AppError, Prompts};
 
 /// How many bytes a subscription may take when it is decoded.
 const SUBSCRIPTION_BYTES_MAX: usize = 4_096;
@@ -37,14 +38,14 @@ enum Pushed {
     Failed,
 }
 
-impl Logins {
+impl Prompts {
     /// The key with which browsers check this cluster's pushes, in base64url. `None` if no provider
     /// sends pushes.
     ///
     /// # Errors
     /// When the key cannot be used.
     pub fn push_key(&self) -> Result<Option<String>, ProviderError> {
-        let carriers = self.cluster.look(|state| state.carriers(Medium::Push));
+        let carriers = self.decider.look(|state| state.carriers(Medium::Push));
         self.backends.deliveries.push_key(&carriers)
     }
 
@@ -54,7 +55,7 @@ impl Logins {
         device: DeviceId,
         subscription: &Subscription,
     ) -> Result<(), AppError> {
-        let held = self.cluster.look(|state| match &state.app(device)?.kind {
+        let held = self.decider.look(|state| match &state.app(device)?.kind {
             Kind::App { push, .. } => push.clone(),
             _ => None,
         });
@@ -67,7 +68,7 @@ impl Logins {
         self.write_limits.admit_push_change(device)?;
         let text = codec::encode(subscription).map(Zeroizing::new).map_err(|_| KeyError::Seal)?;
         let push = self.keys.seal(Owner::DeviceKey(device), &text)?;
-        match self.propose(SubscribeApp { device, push }.into()).await? {
+        match self.decider.propose(SubscribeApp { device, push }.into()).await? {
             Applied::Done => Ok(()),
             Applied::Refused(refusal) => Err(AppError::Refused(refusal)),
             _ => Err(AppError::UnexpectedResult),
@@ -89,8 +90,8 @@ impl Logins {
         self.verify_app_signature(device, signature, &test_push_text(device, time)).await?;
         self.write_limits.admit_push_change(device)?;
         // The app may have subscribed a moment ago, at another node.
-        self.catch_up().await?;
-        let found = self.cluster.look(|state| match &state.app(device)?.kind {
+        self.decider.catch_up().await?;
+        let found = self.decider.look(|state| match &state.app(device)?.kind {
             Kind::App { push, .. } => Some((state.carriers(Medium::Push), push.clone()?)),
             _ => None,
         });
@@ -104,8 +105,8 @@ impl Logins {
     }
 
     /// Wakes the apps of the user whom `challenge` asks.
-    pub(crate) async fn wake_apps(self, challenge: ChallengeId) {
-        let found = self.cluster.look(|state| {
+    pub(crate) async fn wake_apps(self: Arc<Self>, challenge: ChallengeId) {
+        let found = self.decider.look(|state| {
             self.backends.deliveries.forget_all_but(state);
             let open = state.open_challenges().get(challenge)?;
             let timeout = Duration::from_millis(open.expires.ms_since(clock::now()));
@@ -152,7 +153,7 @@ impl Logins {
             // The time is over.
             Err(_) => Pushed::Failed,
             Ok(Err(error)) if error.is_gone() => {
-                match self.propose(UnsubscribeApp { device, push }.into()).await {
+                match self.decider.propose(UnsubscribeApp { device, push }.into()).await {
                     Ok(_) => tracing::info!(%device, "the push subscription of an app has ended"),
                     Err(error) => {
                         tracing::debug!(

@@ -26,7 +26,7 @@ use watchword_core::state::State;
 use watchword_delivery::{SmsEvent, SmsReport};
 use watchword_keys::KeyError;
 
-use crate::{APP_PAGE, AppError, Error, Logins, ProviderCallback};
+use crate::{APP_PAGE, AppError, Error, Prompts, ProviderCallback};
 
 /// Pause between two looks for logins that wait for a text.
 const LISTEN_INTERVAL: Duration = Duration::from_secs(2);
@@ -65,10 +65,10 @@ struct SmsLogin {
     phone: DeviceId,
 }
 
-impl Logins {
+impl Prompts {
     /// Processes providers' reports about texts, until `stop`.
     #[compiled_here]
-    pub async fn process_sms_reports(self, stop: CancellationToken) {
+    pub async fn process_sms_reports(self: Arc<Self>, stop: CancellationToken) {
         let Some(mut news) = self.backends.deliveries.sms_reports() else { return };
         let mut look = tokio::time::interval(LISTEN_INTERVAL);
         loop {
@@ -92,11 +92,11 @@ impl Logins {
 
     /// The node that has sent a text gets the answer, but it may have ended since. So the leader
     /// listens for answers, too.
-    async fn listen(self) {
-        if !self.cluster.leads() {
+    async fn listen(self: Arc<Self>) {
+        if !self.decider.leads() {
             return;
         }
-        let carriers = self.cluster.look(|state| {
+        let carriers = self.decider.look(|state| {
             let is_texted =
                 |open: &OpenChallenge| matches!(open.asked, ChallengeMethod::Reply { .. });
             state.open_challenges().iter().any(is_texted).then(|| state.carriers(Medium::Text))
@@ -128,7 +128,7 @@ impl Logins {
     /// The address at which a provider can report that the text of `login` did not arrive. Only the
     /// provider of that text gets it. Empty if the settings contain no address of the nodes.
     pub(crate) fn loss_report_url(&self, login: ChallengeId) -> Result<String, Error> {
-        let url = self.cluster.look(|state| state.settings().app_url());
+        let url = self.decider.look(|state| state.settings().app_url());
         if url.is_empty() {
             return Ok(String::new());
         }
@@ -146,11 +146,15 @@ impl Logins {
     /// # Errors
     /// When `proof` is wrong, or the report cannot be processed.
     #[compiled_here]
-    pub async fn note_lost_sms(&self, login: ChallengeId, proof: &str) -> Result<(), AppError> {
+    pub async fn note_lost_sms(
+        self: &Arc<Self>,
+        login: ChallengeId,
+        proof: &str,
+    ) -> Result<(), AppError> {
         let proof = HEXLOWER.decode(proof.as_bytes()).map_err(|_| AppError::Unknown)?;
         verify_slices_are_equal(&self.loss_proof(login)?, &proof).map_err(|_| AppError::Unknown)?;
         let side = self.for_challenge(login);
-        let open = side.find(|state| state.open_challenges().get(login).cloned()).await?;
+        let open = side.decider.find(|state| state.open_challenges().get(login).cloned()).await?;
         // A provider may send the report again and again.
         if let Some(open) = open.filter(|open| open.missed.is_empty()) {
             side.report_lost(&open).await?;
@@ -160,7 +164,7 @@ impl Logins {
 
     /// Notes that the text of a login did not arrive.
     async fn report_lost(&self, open: &OpenChallenge) -> Result<(), ProposeError> {
-        let number = self.cluster.look(|state| {
+        let number = self.decider.look(|state| {
             let phone = state.device_for(open.unanswered.asker, open.asked.texted()?)?;
             Some(phone.phone()?.number.clone())
         });
@@ -172,45 +176,17 @@ impl Logins {
             .map(drop)
     }
 
-    /// Returns the digest of a `passcode` that was typed or sent back for the login `id`, and
-    /// whether it is wrong, as far as this node knows. A user who was texted twice may get the
-    /// first text last, so its passcode is right, too.
-    pub(crate) fn compare_text(
-        &self,
-        id: ChallengeId,
-        passcode: &str,
-    ) -> Result<(SmsDigest, bool), Error> {
-        let (texted, before) = self.cluster.look(|state| {
-            let texted = state.open_challenges().get(id).and_then(|open| match open.asked {
-                ChallengeMethod::Text { passcode, .. }
-                | ChallengeMethod::Reply { passcode, .. } => Some(passcode),
-                ChallengeMethod::App { .. } | ChallengeMethod::Call { .. } => None,
-            });
-            (texted, state.texts_before(id, state.time()).collect::<Vec<_>>())
-        });
-        let digest = self.text_digest(id, passcode)?;
-        if texted == Some(digest) {
-            return Ok((digest, false));
-        }
-        for text in before {
-            if self.text_digest(text.challenge, passcode)? == text.passcode {
-                return Ok((text.passcode, false));
-            }
-        }
-        Ok((digest, texted.is_some()))
-    }
-
     async fn process_report(&self, news: &SmsReport) -> Result<(), Error> {
         // A fork asks for no replies, but its texts can get lost.
         if let Some(alone) = self.alone().filter(|_| matches!(news.event, SmsEvent::Lost)) {
-            let texted = alone.look(|state| texted(state, news));
+            let texted = alone.decider.look(|state| texted(state, news));
             if !texted.is_empty() {
                 return alone.report_oldest_lost(&texted).await;
             }
         }
         // A report comes only once, and perhaps to a node that does not know the login yet.
-        self.catch_up().await?;
-        let texted = self.cluster.look(|state| texted(state, news));
+        self.decider.catch_up().await?;
+        let texted = self.decider.look(|state| texted(state, news));
         let digits = match &news.event {
             SmsEvent::Answered(digits) => digits,
             SmsEvent::Lost => return self.report_oldest_lost(&texted).await,
@@ -265,16 +241,16 @@ impl Logins {
         let mut latest = None;
         let is_awaited = |one: &SmsLogin| matches!(one.open.asked, ChallengeMethod::Reply { .. });
         for one in texted.into_iter().filter(is_awaited) {
-            if self.compare_text(one.open.id, passcode)?.1 {
+            if self.factors.compare_text(one.open.id, passcode)?.1 {
                 latest = Some(one);
                 continue;
             }
-            let held = self.cluster.look(|state| state.user(one.user)?.pin.as_deref().cloned());
+            let held = self.decider.look(|state| state.user(one.user)?.pin.as_deref().cloned());
             let pin = match held {
                 None => None,
                 Some(held) => {
                     let typed = Some(pin.as_bytes().to_vec().into());
-                    if !self.is_pin(one.user, &held, typed).await? {
+                    if !self.factors.is_pin(one.user, &held, typed).await? {
                         self.answer_by_text(&one.open, text, ChallengeReport::WrongPin(one.phone))
                             .await?;
                         return Ok(());
@@ -295,7 +271,7 @@ impl Logins {
 }
 
 /// The address to which providers that sign their reports send them; see
-/// [`Logins::process_sms_callback`]. Empty if the settings contain no address of the nodes.
+/// [`Prompts::process_sms_callback`]. Empty if the settings contain no address of the nodes.
 pub(crate) fn report_url(settings: &Settings) -> String {
     let url = settings.app_url();
     match url.is_empty() {

@@ -1,6 +1,7 @@
 //! Calls that a provider makes itself. It asks any node what to say, and reports to any node how
 //! the call ended. So a call continues if the node that began it dies.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use quick_xml::escape::escape;
@@ -16,13 +17,13 @@ use zeroize::Zeroizing;
 
 use crate::out_of_band::call::{CalledUser, KEY_TIMEOUT, UserCallResult, missed};
 use crate::out_of_band::call_dialogue::{Dialogue, DialogueState, DialogueStep, FRAUD, NextPrompt};
-use crate::{APP_PAGE, AppError, Logins, ProviderCallback};
+use crate::{APP_PAGE, AppError, Prompts, ProviderCallback};
 
 /// How long a login stays open after its last call. The last keys may still be checked, and the
 /// node that began the login may try another way.
 const HANG_UP_GRACE: Duration = Duration::from_secs(2);
 
-impl Logins {
+impl Prompts {
     /// Tells a provider that makes the call itself what to say next, in TwiML. The provider sends
     /// back the `progress` that it got last.
     ///
@@ -30,7 +31,7 @@ impl Logins {
     /// When the provider has not signed the request, or `progress` was not sealed for this call.
     #[compiled_here]
     pub async fn next_twiml(
-        &self,
+        self: &Arc<Self>,
         challenge: ChallengeId,
         phone: DeviceId,
         progress: Option<&str>,
@@ -40,7 +41,7 @@ impl Logins {
         let side = self.for_challenge(challenge);
         let callee = side.callee(challenge).await;
         let speech = |prompt| {
-            self.cluster.look(|state| {
+            self.decider.look(|state| {
                 let default = || state.settings().user_language();
                 let language = callee.as_ref().map_or_else(default, |callee| callee.language);
                 let recordings = format!("{}{APP_PAGE}v1/said", url.trim_end_matches('/'));
@@ -107,7 +108,7 @@ impl Logins {
     /// When the provider has not signed the report.
     #[compiled_here]
     pub async fn end_call(
-        &self,
+        self: &Arc<Self>,
         challenge: ChallengeId,
         device: DeviceId,
         callback: &ProviderCallback<'_>,
@@ -135,22 +136,27 @@ impl Logins {
 
     /// Calls the next phone of the user, because nobody was there at `phone`. If there is none, the
     /// node that began the login may know another way.
-    async fn call_next(&self, callee: &CalledUser, phone: DeviceId, why: ContactFailure) {
+    async fn call_next(
+        self: &Arc<Self>,
+        callee: &CalledUser,
+        phone: DeviceId,
+        why: ContactFailure,
+    ) {
         if !self.may_call_next(callee, phone).await {
             return;
         }
-        let (logins, challenge) = (self.clone(), callee.open.id);
+        let (prompts, challenge) = (self.clone(), callee.open.id);
         tokio::spawn(async move {
-            if let UserCallResult::Unanswered(why) = logins.call_user(challenge, why).await {
-                logins.refuse_later(challenge, why).await;
+            if let UserCallResult::Unanswered(why) = prompts.call_user(challenge, why).await {
+                prompts.refuse_later(challenge, why).await;
             }
         });
     }
 
     /// Waits a moment, and refuses the login if it still waits for a call.
-    async fn refuse_later(self, challenge: ChallengeId, why: ContactFailure) {
+    async fn refuse_later(self: Arc<Self>, challenge: ChallengeId, why: ContactFailure) {
         tokio::time::sleep(HANG_UP_GRACE).await;
-        let open = self.open_challenge(challenge);
+        let open = self.decider.open_challenge(challenge);
         if open
             .is_some_and(|open| matches!(open.asked, open_challenge::ChallengeMethod::Call { .. }))
         {

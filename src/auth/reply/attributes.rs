@@ -11,9 +11,9 @@ use watchword_core::login::challenge::held_reply::HeldReply;
 use watchword_keys::Owner;
 
 use crate::reply::challenge::PendingLogin;
-use crate::{Error, Logins, RelayedReply, Request};
+use crate::{Error, RelayedReply, Replies, Request};
 
-impl Logins {
+impl Replies {
     /// Has all nodes keep the attributes `reply_attributes` until the user has answered. Returns
     /// the login with a reference to them.
     pub(crate) async fn hold_reply_attributes(
@@ -27,7 +27,7 @@ impl Logins {
         };
         let expires = login.challenge.expires;
         let held = HeldReply { request: request.id, expires, sealed };
-        match self.propose(HoldReply(held).into()).await? {
+        match self.decider.propose(HoldReply(held).into()).await? {
             Applied::Done => Ok(PendingLogin { reply: Some(request.id), ..login }),
             _ => Err(Error::ReplyLost),
         }
@@ -59,6 +59,7 @@ impl Logins {
         request: RequestId,
     ) -> Result<Option<RelayedReply>, Error> {
         let held = self
+            .decider
             .find(|state| state.held_replies().get(request).map(|held| held.sealed.clone()))
             .await?;
         let opened = held.and_then(|held| self.keys.open_bytes(Owner::Reply(request), &held).ok());

@@ -18,7 +18,7 @@ use zeroize::Zeroizing;
 
 use crate::factor::method_order::Channel;
 use crate::request::login_context::UserLookup;
-use crate::{Error, Logins, Outcome, Request};
+use crate::{Error, Outcome, Replies, Request};
 
 /// Length of a name's digest in bytes. It can be short, because nobody gains anything from two
 /// names with the same digest.
@@ -141,7 +141,7 @@ pub(crate) struct QuestionProgress {
     pub(crate) is_wrong: bool,
 }
 
-impl Logins {
+impl Replies {
     /// The challenge that asks the user with the text `prompt`.
     pub(crate) fn issue_challenge(
         &self,
@@ -167,7 +167,7 @@ impl Logins {
     /// Whether the user may be asked anything. A name that is unknown here (`None`) always may.
     pub(crate) fn may_be_challenged(&self, request: &Request, user: Option<UserId>) -> bool {
         let Some(id) = user else { return true };
-        self.cluster.look(|state| {
+        self.decider.look(|state| {
             let now = clock::now().max(state.time());
             state.user(id).is_some_and(|user| request.admit(state, (id, user), now).is_ok())
         })
@@ -182,7 +182,7 @@ impl Logins {
             return true;
         }
         let now = clock::now();
-        self.cluster.look(|state| match UserLookup::in_state(state, request, now) {
+        self.decider.look(|state| match UserLookup::in_state(state, request, now) {
             UserLookup::User(context) => {
                 // A bypass does not count for a login that will change the password.
                 let has_bypass = !context.needs_second

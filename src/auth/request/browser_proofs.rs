@@ -16,7 +16,7 @@ pub struct BrowserProofs {
 /// A signature that answers the question of a sign-in page.
 #[derive(Clone)]
 pub struct FirstPasskey {
-    /// The question, as [`Logins::first_question`](crate::Logins::first_question) has named it.
+    /// The question, as [`crate::ApiSignIns::first_question`] has named it.
     pub question: String,
     /// The signature.
     pub answer: PasskeyAnswer,

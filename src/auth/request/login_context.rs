@@ -13,8 +13,7 @@ use watchword_core::directory::Directory;
 use watchword_core::factor::Factor;
 use watchword_core::factor::recovery::RecoveryDigest;
 use watchword_core::id::{AccessId, ClusterId, DeviceId, DirectoryId, RequestId, UserId};
-use watchword_core::login::access::Situation;
-use watchword_core::login::access::policy;
+use watchword_core::login::access::{Access, Situation, policy};
 use watchword_core::login::attempt::{Asker, PastDecision, Reason, Verdict};
 use watchword_core::login::drift::DriftRule;
 use watchword_core::login::lockout::denied_input::DeniedInput;
@@ -29,7 +28,7 @@ use watchword_keys::KeyError;
 use crate::examine::old_server::old_server_for;
 use crate::factor::credential_split::{self, PinForm};
 use crate::out_of_band::sms_reply::lost_texts;
-use crate::{Error, Request};
+use crate::{Decider, Error, Request};
 
 /// What the state says about a request.
 #[expect(clippy::large_enum_variant, reason = "there is one for each login, and only for a moment")]
@@ -301,6 +300,15 @@ impl LoginContext<'_> {
             }
         };
         policy::takes_first(Some(&self.request.policy), self.sources, first, present)
+    }
+
+    /// What the user must show, now that the first factor is right.
+    pub(crate) fn access(&self, decider: &Decider, is_name_authentic: bool) -> Access {
+        decider.look(|state| {
+            let mut situation = self.situation(state);
+            situation.origin.is_name_authentic = is_name_authentic;
+            situation.decide()
+        })
     }
 }
 

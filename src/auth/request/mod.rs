@@ -1,6 +1,7 @@
 //! What a front passes to [`super::Logins::authenticate`], and what it gets back.
 
 pub(crate) mod browser_proofs;
+mod claim;
 pub(crate) mod login_context;
 
 use std::fmt;

@@ -14,10 +14,11 @@ use watchword_core::client::Source;
 use watchword_core::command::HoldReply;
 use watchword_core::directory::DirectoryKind;
 use watchword_core::format::codec;
-use watchword_core::id::RequestId;
+use watchword_core::id::{RequestId, UserId};
 use watchword_core::login::attempt::Asker;
+use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::login::challenge::held_reply::HeldReply;
-use watchword_core::login::challenge::open_challenge::{ChallengeMethod, OpenChallenge};
+use watchword_core::login::challenge::open_challenge::{ChallengeMethod, LoginMark, OpenChallenge};
 use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -27,11 +28,13 @@ use zeroize::Zeroizing;
 
 use crate::examine::Examination;
 use crate::examine::old_server::old_server_for;
+use crate::factor::credential_split::MethodChoice;
 use crate::factor::method_order::Channel;
 use crate::out_of_band::OutOfBandLogin;
 use crate::request::login_context::{LoginContext, recent_decision};
 use crate::retry::failure_cache::SLOW;
-use crate::{Credential, Error, Logins, Outcome, RelayedReply, Request};
+use crate::retry::{Retries, pending_login};
+use crate::{Credential, Error, Outcome, RelayedReply, Request};
 
 /// How long a node usually takes to record the answer of a directory, besides the round trips: it
 /// reads afresh and proposes, both by way of the leader.
@@ -84,13 +87,13 @@ pub(crate) fn response_bytes(request: &Request) -> Option<Vec<u8>> {
     Some(token.chain(request.relayed.proof()).collect())
 }
 
-impl Logins {
+impl Retries {
     /// The question with which a copy of `request` was answered, if it was kept.
     pub(crate) fn stored_challenge(&self, request: &Request) -> Result<Option<Outcome>, Error> {
         let id = self.stored_challenge_id(request)?;
         // An expired question is asked again, too: the user's answer is then refused as too late.
         // The directory must not be asked, because it would refuse what it has accepted before.
-        let held = self.cluster.look(|state| Some(state.held_replies().get(id)?.sealed.clone()));
+        let held = self.decider.look(|state| Some(state.held_replies().get(id)?.sealed.clone()));
         let Some(sealed) = held else { return Ok(None) };
         let Ok(bytes) = self.keys.open_bytes(Owner::Reply(id), &sealed) else { return Ok(None) };
         let question = codec::decode::<StoredChallenge, QUESTION_BYTES_MAX>(&bytes);
@@ -114,7 +117,7 @@ impl Logins {
     /// copy of `request`. This waits a moment for that node's record. If there is one, this node
     /// examines the request again.
     pub(crate) async fn copy_was_checked(&self, request: &Request) -> Result<bool, Error> {
-        if !self.cluster.look(|state| is_single_use(state, request)) {
+        if !self.decider.look(|state| is_single_use(state, request)) {
             return Ok(false);
         }
         let question = self.stored_challenge_id(request)?;
@@ -123,16 +126,16 @@ impl Logins {
                 || state.open_challenges().of_request(request.id).is_some()
                 || recent_decision(state, request.id, clock::now()).is_some()
         };
-        let mut changes = self.cluster.changes();
+        let mut changes = self.decider.changes();
         let waits = async {
-            while !self.cluster.look(is_known) {
+            while !self.decider.look(is_known) {
                 if changes.changed().await.is_err() {
                     return false;
                 }
             }
             true
         };
-        let timeout = self.cluster.timeout(COPY_TIMEOUT, COPY_TRIPS);
+        let timeout = self.decider.timeout(COPY_TIMEOUT, COPY_TRIPS);
         Ok(tokio::time::timeout(timeout, waits).await.unwrap_or(false))
     }
 
@@ -145,7 +148,7 @@ impl Logins {
         outcome: Outcome,
     ) -> Result<Outcome, Error> {
         let is_console = matches!(request.asker, Asker::AdminTest);
-        if is_console || !self.cluster.look(|state| is_single_use(state, request)) {
+        if is_console || !self.decider.look(|state| is_single_use(state, request)) {
             return Ok(outcome);
         }
         let in_seconds = |seconds: u64| clock::now().plus_ms(seconds * 1000);
@@ -160,7 +163,7 @@ impl Logins {
                 let reply_attributes = reply_attributes
                     .as_ref()
                     .map(|reply_attributes| reply_attributes.as_bytes().to_vec());
-                let seconds = self.cluster.look(|state| state.settings().challenge_seconds());
+                let seconds = self.decider.look(|state| state.settings().challenge_seconds());
                 (token.clone(), ChallengeText::Directory(reply_attributes), in_seconds(seconds))
             }
             Outcome::DirectoryChallenge { .. }
@@ -173,7 +176,7 @@ impl Logins {
         let bytes = codec::encode(&StoredChallenge { token, text }).map(Zeroizing::new);
         let sealed = self.keys.seal(Owner::Reply(id), &bytes.map_err(|_| Error::ReplyLost)?);
         let sealed = sealed.map_err(Error::Reply)?.as_bytes().into();
-        self.propose(HoldReply(HeldReply { request: id, expires, sealed }).into()).await?;
+        self.decider.propose(HoldReply(HeldReply { request: id, expires, sealed }).into()).await?;
         Ok(outcome)
     }
 
@@ -187,7 +190,7 @@ impl Logins {
     /// The user whose login waits already, if `request` belongs to it and has a name that only a
     /// directory knows.
     pub(crate) fn pending_user(&self, request: &Request) -> Result<Option<UserName>, Error> {
-        let state = self.cluster.state();
+        let state = self.decider.state();
         let all = state.open_challenges();
         let mut open = all.of_request(request.id).map(AsRef::as_ref);
         if open.is_none() && response_bytes(request).is_some() {
@@ -213,7 +216,7 @@ impl Logins {
             Some(_) => Some(self.login_mark(request, context.id, None, None)?),
             None => None,
         };
-        let open = self.cluster.look(|state| {
+        let open = self.decider.look(|state| {
             let all = state.open_challenges();
             let open = all.of_request(request.id).or_else(|| all.of_login(mark.as_ref()?));
             open.filter(|open| open.unanswered.user == Some(context.id)).cloned()
@@ -262,7 +265,7 @@ impl Logins {
         // another.
         let asked = (ChallengeMethod::App { number: None }, login.choice);
         let mark = self.login_mark(request, login.user, Some(asked), login.challenge)?;
-        Ok(self.cluster.look(|state| {
+        Ok(self.decider.look(|state| {
             let open = state.open_challenges().of_login(&mark);
             open.is_some_and(|open| {
                 open.unanswered.request != request.id && open.received > log_time
@@ -277,11 +280,38 @@ impl Logins {
     ) -> Result<Option<RelayedReply>, Error> {
         let request = open.unanswered.request;
         match &open.unanswered.reply {
-            None => self.held_attributes(request).await,
+            None => self.replies.held_attributes(request).await,
             Some(sealed) => {
                 let opened = self.keys.open_bytes(Owner::Reply(request), sealed);
                 Ok(Some(RelayedReply::new(opened.map_err(|_| Error::ReplyLost)?)))
             }
         }
+    }
+
+    /// The mark of a login. Two requests with the same mark belong to one login. The mark depends
+    /// on the session that the client describes. If the login shows a number, each request has a
+    /// mark of its own: an attacker who begins another login must not see the number that this user
+    /// approves. If the request answers a question, or contains something in place of a password,
+    /// the mark depends on that instead.
+    pub(crate) fn login_mark(
+        &self,
+        request: &Request,
+        user: UserId,
+        asked: Option<(ChallengeMethod, Option<MethodChoice>)>,
+        answered: Option<ChallengeRef>,
+    ) -> Result<LoginMark, Error> {
+        let client = request.asker.client().map_or(request.id.0, |client| client.0);
+        let shows_number = matches!(asked, Some((ChallengeMethod::App { number: Some(_) }, _)));
+        let session = request.session.as_ref().filter(|_| !shows_number);
+        let session = session.map_or(&request.id.0[..], |session| &session.place);
+        let sent = pending_login::response_bytes(request);
+        let session = sent.as_deref().unwrap_or(session);
+        let session = answered.as_ref().map_or(session, |question| &question.id.0);
+        let choice = match asked {
+            Some((_, Some(MethodChoice::Method(method)))) => method.name(),
+            Some((_, Some(MethodChoice::Questions) | None)) | None => "",
+        };
+        let parts = [&client[..], &user.0, session, choice.as_bytes()];
+        self.keys.short_digest("login", &parts).map_err(Error::Challenge)
     }
 }

@@ -19,9 +19,10 @@ use watchword_core::user::device::Device;
 use watchword_keys::{KeyError, Keyring};
 
 use crate::factor::passcode::PasscodeMatch;
-use crate::{Error, Logins, Request, generator};
+use crate::retry::Retries;
+use crate::{Error, Request, generator};
 
-impl Logins {
+impl Retries {
     /// The mark of the login that an attempt belongs to, if the client may send that login again.
     pub(crate) fn session_of(
         &self,
@@ -40,7 +41,7 @@ impl Logins {
         user: UserId,
     ) -> Result<Option<Proof>, Error> {
         let Some(mark) = self.session_mark(request, user)? else { return Ok(None) };
-        Ok(self.cluster.look(|state| {
+        Ok(self.decider.look(|state| {
             // `apply` decides whether that was too long ago.
             state.accepted_logins().get(&mark, state.time()).map(|login| login.second)
         }))
@@ -66,7 +67,7 @@ impl Logins {
     fn burst_mark(&self, request: &Request, user: UserId) -> Result<Option<LoginMark>, Error> {
         let Asker::Client(client) = request.asker else { return Ok(None) };
         let window_ms =
-            self.cluster.look(|state| Some(state.client(client)?.ldap()?.passcode_window_ms()));
+            self.decider.look(|state| Some(state.client(client)?.ldap()?.passcode_window_ms()));
         if window_ms.is_none_or(|ms| ms == 0) || request.remote.is_empty() {
             return Ok(None);
         }

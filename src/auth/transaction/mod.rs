@@ -12,6 +12,7 @@ mod id;
 mod question;
 
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use smol_str::{SmolStr, ToSmolStr};
@@ -25,13 +26,17 @@ use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::login::challenge::open_challenge::OpenChallenge;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
+use watchword_keys::Keyring;
 use zeroize::Zeroizing;
 
 use self::id::{Progress, Transaction};
 use self::question::{login_of, prompt_for};
+use crate::limit::write_rate::WriteLimits;
 use crate::reply::challenge::{ChallengeToken, Expected, PendingLogin, PromptKind};
 use crate::reply::prompt::{PromptText, prompt};
-use crate::{Credential, Error, Logins, Outcome, Request, Requester};
+use crate::{
+    Credential, Decider, Error, Limits, Logins, Observations, Outcome, Replies, Request, Requester,
+};
 
 /// One request of a plug-in.
 pub struct Check {
@@ -105,7 +110,35 @@ enum Continuation {
     Refuse(Reason, Option<ChallengeRef>),
 }
 
+/// Turns the checks of privacyIDEA's plug-ins into sign-ins.
+pub struct Transactions {
+    /// The state that has the applications.
+    pub decider: Decider,
+    /// Where a front notes what it sees.
+    pub observations: Arc<Observations>,
+    logins: Logins,
+    keys: Arc<Keyring>,
+    write_limits: Arc<WriteLimits>,
+    replies: Arc<Replies>,
+    limits: Arc<Limits>,
+}
+
 impl Logins {
+    /// What the front for Windows logon needs.
+    pub fn transactions(&self) -> Arc<Transactions> {
+        Arc::new(Transactions {
+            decider: self.decider.clone(),
+            observations: self.observations.clone(),
+            logins: self.clone(),
+            keys: self.node.keys.clone(),
+            write_limits: self.node.write_limits.clone(),
+            replies: self.replies.clone(),
+            limits: self.limits.clone(),
+        })
+    }
+}
+
+impl Transactions {
     /// Begins a login, or goes on with a transaction.
     ///
     /// # Errors
@@ -120,14 +153,14 @@ impl Logins {
             Some(None) => Continuation::Refuse(Reason::ChallengeUnknown, None),
             Some(Some(transaction)) => {
                 let is_same_name = transaction.name == self.name_digest_of(&check)?;
-                let caught_up = tokio::time::timeout(request.timeout, self.catch_up());
+                let caught_up = tokio::time::timeout(request.timeout, self.decider.catch_up());
                 caught_up.await.map_err(|_| Error::Timeout)??;
-                self.cluster.look(|state| continuation(state, &check, &transaction, is_same_name))
+                self.decider.look(|state| continuation(state, &check, &transaction, is_same_name))
             }
         };
         match continuation {
             Continuation::Answer(token, username) => {
-                request.challenge = Some(self.seal_token(&request, &token)?.into());
+                request.challenge = Some(self.replies.seal_token(&request, &token)?.into());
                 request.username = username;
                 self.authenticate_check(&check, request).await
             }
@@ -144,7 +177,7 @@ impl Logins {
     pub fn transaction_status(&self, client: ClientId, transaction: &str) -> TransactionStatus {
         let transaction = Transaction::open(&self.keys, client, transaction);
         transaction.map_or(TransactionStatus::Pending, |transaction| {
-            self.cluster.look(|state| match transaction.progress(state) {
+            self.decider.look(|state| match transaction.progress(state) {
                 Progress::Open(open) if is_ready(state, open) => TransactionStatus::Approved,
                 Progress::Ended(Some(
                     Reason::Declined | Reason::FraudReported | Reason::NumberWrong,
@@ -158,7 +191,7 @@ impl Logins {
     }
 
     fn request_of_check(&self, check: &Check) -> Result<Request, Error> {
-        let requester = self.cluster.look(|state| {
+        let requester = self.decider.look(|state| {
             let client = state.client(check.client)?;
             Some(Requester {
                 asker: Asker::Client(check.client),
@@ -185,7 +218,7 @@ impl Logins {
     /// Counts a check against the client's rate, unless it collects an approval: Windows sends that only
     /// once.
     fn admit_check(&self, check: &Check, transaction: Option<&Transaction>) -> Result<(), Error> {
-        let rate = self.cluster.look(|state| {
+        let rate = self.decider.look(|state| {
             let progress = transaction.map(|transaction| transaction.progress(state));
             let collects = check.typed.is_empty()
                 && matches!(progress, Some(Progress::Open(open)) if open.approved.is_some())
@@ -201,7 +234,7 @@ impl Logins {
         request: Request,
     ) -> Result<CheckOutcome, Error> {
         let id = request.id;
-        match self.authenticate(request).await {
+        match self.logins.authenticate(request).await {
             Ok(Outcome::Accept { .. }) => Ok(CheckOutcome::Accept),
             Ok(Outcome::Reject { reason, .. }) => Ok(self.refusal_of_check(check, reason)),
             Ok(Outcome::Challenge { token, prompt, .. }) => {
@@ -212,7 +245,7 @@ impl Logins {
                 self.pass_on_challenge(check, id, &token, message.into())
             }
             Err(Error::Unanswered) => {
-                match self.cluster.look(|state| state.open_challenges().of_request(id).cloned()) {
+                match self.decider.look(|state| state.open_challenges().of_request(id).cloned()) {
                     Some(open) => self.announce(check, &open),
                     // An approval would have kept it open.
                     None => Ok(self.refusal_of_check(check, Reason::Unanswered)),
@@ -229,11 +262,17 @@ impl Logins {
         challenge: Option<ChallengeRef>,
     ) -> Result<(), Error> {
         let finding = Finding::Failed(reason);
-        let claim = self.conclusion_of(request, self.user_named(request), challenge, finding, None);
-        let applied = tokio::time::timeout(request.timeout, self.propose_refusal(claim));
+        let claim = request.conclusion(
+            &self.decider,
+            request.named_user(&self.decider),
+            challenge,
+            finding,
+            None,
+        );
+        let applied = tokio::time::timeout(request.timeout, self.limits.propose_refusal(claim));
         match applied.await.map_err(|_| Error::Timeout)?? {
             Applied::Concluded(decision) => {
-                self.count(&decision);
+                self.observations.count(&decision);
                 Ok(())
             }
             // The client or the user was changed at this moment.
@@ -249,7 +288,7 @@ impl Logins {
             Reason::NotItsTurn => Settings::prompt_next_passcode,
             _ => Settings::prompt_refused,
         };
-        self.cluster.look(|state| {
+        self.decider.look(|state| {
             let client = state.client(check.client);
             let shows_users = client.is_some_and(|it| it.policy.first_factor == FirstFactor::None);
             if shows_users && reason == Reason::UserUnknown {

@@ -12,9 +12,9 @@ use super::id::{OutOfBand, Transaction};
 use super::{Check, CheckOutcome, TransactionStep};
 use crate::reply::challenge::{ChallengeToken, Expected, PendingLogin, PromptKind};
 use crate::reply::prompt::{PromptText, prompt, text_prompt};
-use crate::{Error, Logins};
+use crate::{Error, Transactions};
 
-impl Logins {
+impl Transactions {
     /// Passes on a challenge with which `authenticate` has answered `request`.
     pub(super) fn pass_on_challenge(
         &self,
@@ -46,7 +46,7 @@ impl Logins {
         open: &OpenChallenge,
     ) -> Result<CheckOutcome, Error> {
         let (login, message) =
-            self.cluster.look(|state| (login_of(state, open), prompt_for(state, open)));
+            self.decider.look(|state| (login_of(state, open), prompt_for(state, open)));
         let login = login.ok_or(Error::UnexpectedResult)?;
         let transaction = Transaction {
             token: ChallengeToken::Pending(login),
@@ -63,7 +63,7 @@ impl Logins {
     }
 
     fn out_of_band_part(&self, request: RequestId, challenge: ChallengeRef) -> OutOfBand {
-        let seconds = self.cluster.look(|state| state.settings().challenge_seconds());
+        let seconds = self.decider.look(|state| state.settings().challenge_seconds());
         OutOfBand { request, until: challenge.expires.max(clock::now().plus_ms(seconds * 1000)) }
     }
 

@@ -7,9 +7,10 @@ use watchword_core::command::LinkEntraByName;
 use watchword_core::id::UserId;
 use watchword_core::web::{EntraAccount, EntraMatch};
 
-use crate::{Error, Logins};
+use crate::Error;
+use crate::web::WebTokens;
 
-impl Logins {
+impl WebTokens {
     /// Whom `account` belongs to. `upn` is its name, if its own tenant vouches for that.
     ///
     /// # Errors
@@ -19,8 +20,8 @@ impl Logins {
         account: &EntraAccount,
         upn: Option<&str>,
     ) -> Result<EntraMatch, Error> {
-        self.catch_up().await?;
-        Ok(self.cluster.look(|state| state.entra_match(account, upn)))
+        self.decider.catch_up().await?;
+        Ok(self.decider.look(|state| state.entra_match(account, upn)))
     }
 
     /// Whether `account` still belongs to `user`, whose login with a second factor this node has just
@@ -34,11 +35,11 @@ impl Logins {
         account: EntraAccount,
         upn: Option<&str>,
     ) -> Result<bool, Error> {
-        match (self.cluster.look(|state| state.entra_match(&account, upn)), upn) {
+        match (self.decider.look(|state| state.entra_match(&account, upn)), upn) {
             (EntraMatch::ById(id), _) => Ok(id == user),
             (EntraMatch::ByName(id), Some(upn)) if id == user => {
                 let link = LinkEntraByName { user, account, upn: upn.into() };
-                Ok(matches!(self.propose(link.into()).await?, Applied::Done))
+                Ok(matches!(self.decider.propose(link.into()).await?, Applied::Done))
             }
             _ => Ok(false),
         }

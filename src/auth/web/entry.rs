@@ -20,7 +20,8 @@ use super::token::CODE_MS;
 use super::{digest, draw};
 use crate::authenticate::EXAMINATIONS_MAX;
 use crate::request::login_context::UserLookup;
-use crate::{ApiLogin, Credential, Error, Logins, Ticket};
+use crate::web::WebTokens;
+use crate::{ApiLogin, Credential, Error, Ticket};
 
 /// What one request of an application demands, beyond the policy of its client.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
@@ -34,7 +35,7 @@ pub struct Demands {
     /// Only this user may sign in. If the client checks the first factor itself, the front must have
     /// verified its word for this name.
     pub user: Option<UserId>,
-    /// Attempts from this number on were made for this request: see [`Logins::next_attempt`]. `None`:
+    /// Attempts from this number on were made for this request: see [`WebTokens::next_attempt`]. `None`:
     /// the browser has seen no page yet.
     pub since: Option<u64>,
 }
@@ -49,7 +50,7 @@ pub enum WebStep {
     Prompt(UserId),
     /// The user must sign in from the start.
     NeedsPassword,
-    /// The user must show a second factor: see [`Logins::step_up_ticket`].
+    /// The user must show a second factor: see [`WebTokens::step_up_ticket`].
     NeedsSecond {
         /// The user.
         user: UserId,
@@ -93,7 +94,7 @@ struct SessionLogin {
     barred: Option<Reason>,
 }
 
-impl Logins {
+impl WebTokens {
     /// Takes a request for the web application `client` as far as it goes without the user.
     ///
     /// # Errors
@@ -109,10 +110,10 @@ impl Logins {
         let may_be_old = visitor.session.is_some() || demands.user.is_some();
         let mut is_fresh = may_be_old && demands.since.is_some();
         if is_fresh {
-            self.catch_up().await?;
+            self.decider.catch_up().await?;
         }
         for _ in 0..EXAMINATIONS_MAX {
-            let plan = self.cluster.look(|state| plan(state, client, demands, visitor));
+            let plan = self.decider.look(|state| plan(state, client, demands, visitor));
             let step = match plan.ok_or(Error::ClientChanged)? {
                 Plan::Step(step) => Some(step),
                 Plan::Login(login) => {
@@ -122,7 +123,7 @@ impl Logins {
             match step {
                 Some(step @ (WebStep::Admitted(_) | WebStep::Refused(_))) => return Ok(step),
                 Some(step) if is_fresh || !may_be_old => return Ok(step),
-                Some(_) | None => self.catch_up().await?,
+                Some(_) | None => self.decider.catch_up().await?,
             }
             is_fresh = true;
         }
@@ -135,9 +136,9 @@ impl Logins {
     /// When the demands need a fresh state, and none can be read.
     pub async fn next_attempt(&self, demands: Demands) -> Result<u64, Error> {
         if demands.is_fresh || demands.max_age_ms.is_some() {
-            self.catch_up().await?;
+            self.decider.catch_up().await?;
         }
-        Ok(self.cluster.look(|state| state.attempts().next()))
+        Ok(self.decider.look(|state| state.attempts().next()))
     }
 
     /// The sealed ticket with which the pages ask for the second factor after
@@ -152,8 +153,8 @@ impl Logins {
         key: &str,
     ) -> Result<String, Error> {
         let id = self.keys.short_digest("step-up", &[&client.0, &user.0, key.as_bytes()]);
-        let ticket: Ticket = self.ticket_for(user, first, id.map_err(Error::Web)?);
-        self.seal_ticket(Asker::Client(client), &ticket)
+        let ticket: Ticket = self.tickets.ticket_for(user, first, id.map_err(Error::Web)?);
+        self.tickets.seal_ticket(Asker::Client(client), &ticket)
     }
 
     /// Proposes the login, unless the user must show something for it. `None`: the state was old.
@@ -172,16 +173,16 @@ impl Logins {
             (Asker::Client(client), RequestId(draw()?), visitor.remote.clone());
         let (browser, text) = (visitor.browser, SmolStr::default());
         let login = ApiLogin { asker, id, username, remote, browser, text };
-        let request = self.api_request(&login, Credential::Nothing, None);
+        let request = login.request(&self.decider, Credential::Nothing, None);
         let mut request = request.ok_or(Error::ClientChanged)?;
         request.expose_denied_address();
         let secrets = visitor.remembered.iter().take(USER_BROWSERS_MAX);
         request.proofs.remembered = secrets.map(|secret| digest(secret)).collect();
         let waiver = || {
             let lookup =
-                self.cluster.look(|state| UserLookup::in_state(state, &request, clock::now()));
+                self.decider.look(|state| UserLookup::in_state(state, &request, clock::now()));
             let UserLookup::User(context) = lookup else { return None };
-            match self.access(&context, true) {
+            match context.access(&self.decider, true) {
                 Access::Waived(Waiver::NotDemanded(_)) => Some(Proof::NotDemanded),
                 Access::Waived(waiver) if !demands.needs_second => Some(waiver.proof()),
                 Access::Waived(_) | Access::Denied(_) | Access::SecondFactor { .. } => None,
@@ -195,16 +196,16 @@ impl Logins {
         let Some(finding) = finding.or_else(|| Some(Finding::proven(first, second()?))) else {
             return Ok(Some(WebStep::NeedsSecond { user, first }));
         };
-        if let Some(rate) = self.cluster.look(|state| state.client(client)?.pace.rate_per_second) {
+        if let Some(rate) = self.decider.look(|state| state.client(client)?.pace.rate_per_second) {
             self.write_limits.admit_api_login(client, rate)?;
         }
-        let claim = self.conclusion_of(&request, Some(user), None, finding, None);
-        let decision = match self.propose(Command::from(claim)).await? {
+        let claim = request.conclusion(&self.decider, Some(user), None, finding, None);
+        let decision = match self.decider.propose(Command::from(claim)).await? {
             Applied::Concluded(decision) => decision,
             Applied::Stale => return Ok(None),
             _ => return Err(Error::UnexpectedResult),
         };
-        self.count(&decision);
+        self.observations.count(&decision);
         Ok(Some(match decision.verdict {
             Verdict::Accepted(_) => {
                 let assurance = assurance.ok_or(Error::UnexpectedResult)?;

@@ -13,7 +13,7 @@ use watchword_core::client::EntraClient;
 use watchword_core::id::ClientId;
 use watchword_delivery::{Deliveries, HttpClient};
 
-use crate::Logins;
+use crate::web::WebTokens;
 
 /// The keys are fetched again at this age, so that one which Microsoft has withdrawn stops counting.
 const FRESH: Duration = Duration::from_secs(3_600);
@@ -65,7 +65,7 @@ struct LastFetch {
     failure: Option<String>,
 }
 
-impl Logins {
+impl WebTokens {
     /// The key `key_id` of the cloud that the client `id` belongs to.
     ///
     /// # Errors
@@ -101,14 +101,14 @@ impl Logins {
     }
 
     fn key_cache(&self, id: ClientId, client: &EntraClient) -> Arc<KeyCache> {
-        let mut caches = locked(&self.web.microsoft_keys.0);
+        let mut caches = locked(&self.microsoft_keys.0);
         let is_alike = |cache: &&Arc<KeyCache>| {
             cache.client.authority == client.authority && cache.client.trust == client.trust
         };
         if let Some(cache) = caches.get(&id).filter(is_alike) {
             return cache.clone();
         }
-        self.cluster.look(|state| caches.retain(|id, _| state.client(*id).is_some()));
+        self.decider.look(|state| caches.retain(|id, _| state.client(*id).is_some()));
         let (keys, last_fetch) = (Mutex::default(), Arc::default());
         let cache = Arc::new(KeyCache { client: client.clone(), keys, last_fetch });
         caches.insert(id, cache.clone());

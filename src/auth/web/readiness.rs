@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use watchword_base::clock;
 
-use crate::Logins;
+use crate::web::WebTokens;
 
 /// How long a node that was ready counts as ready, in milliseconds.
 const TRUSTED_MS: u64 = 100;
@@ -14,13 +14,13 @@ const TRUSTED_MS: u64 = 100;
 #[derive(Default)]
 pub(super) struct Readiness(AtomicU64);
 
-impl Logins {
+impl WebTokens {
     pub(super) fn was_ready_lately(&self) -> bool {
-        let (until, now) = (&self.web.readiness.0, clock::in_ms(clock::monotonic()));
+        let (until, now) = (&self.readiness.0, clock::in_ms(clock::monotonic()));
         if now < until.load(Ordering::Relaxed) {
             return true;
         }
-        let is_ready = self.is_ready();
+        let is_ready = self.decider.is_ready();
         if is_ready {
             until.store(now + TRUSTED_MS, Ordering::Relaxed);
         }

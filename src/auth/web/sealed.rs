@@ -10,11 +10,12 @@ use watchword_core::time::Timestamp;
 use watchword_keys::{KeyError, Owner};
 
 use super::digest;
-use crate::{Error, Logins};
+use crate::Error;
+use crate::web::WebTokens;
 
 const BYTES_MAX: usize = 16_384;
 
-impl Logins {
+impl WebTokens {
     /// Seals `value` for `for_ms` milliseconds, in base64url. It opens only for the same `purpose`.
     ///
     /// # Errors

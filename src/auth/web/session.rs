@@ -11,7 +11,8 @@ use watchword_core::login::browser::Browser;
 use watchword_core::state::State;
 
 use super::digest;
-use crate::{Error, Logins};
+use crate::Error;
+use crate::web::WebTokens;
 
 /// A browser that asks for a web application.
 #[derive(Clone, Default)]
@@ -37,7 +38,7 @@ pub(super) fn session_with(state: &State, secret: &str) -> Option<(AccessId, Arc
     (access.digest == digest(secret) && access.web.is_some()).then(|| (id, access.clone()))
 }
 
-impl Logins {
+impl WebTokens {
     /// The open session for web applications that has this secret.
     ///
     /// # Errors
@@ -46,7 +47,7 @@ impl Logins {
         &self,
         secret: &str,
     ) -> Result<Option<(AccessId, Arc<Access>)>, Error> {
-        Ok(self.find(|state| session_with(state, secret)).await?)
+        Ok(self.decider.find(|state| session_with(state, secret)).await?)
     }
 
     /// Records that the user of that session has put a campaign's prompt off.
@@ -57,7 +58,7 @@ impl Logins {
         let session = self.web_session(secret).await?;
         if let Some(user) = session.and_then(|(_, session)| session.person()) {
             // A refusal says that there is no prompt any more.
-            self.propose(SkipPrompt { user }.into()).await?;
+            self.decider.propose(SkipPrompt { user }.into()).await?;
         }
         Ok(())
     }

@@ -11,11 +11,11 @@ use watchword_base::clock;
 use watchword_core::State;
 use watchword_core::id::SigningKeyId;
 use watchword_core::web::{KeyPurpose, SigningKey};
-use watchword_keys::jwt;
 use watchword_keys::signing::RsaSigner;
-use watchword_keys::{KeyError, Owner};
+use watchword_keys::{KeyError, Owner, jwt};
 
-use crate::{Error, Logins};
+use crate::Error;
+use crate::web::WebTokens;
 
 /// How long a request waits for a new key.
 const KEY_TIMEOUT: Duration = Duration::from_secs(10);
@@ -63,13 +63,13 @@ impl Signer {
 #[derive(Default)]
 pub(super) struct Signers(Mutex<BTreeMap<SigningKeyId, Arc<Signer>>>);
 
-impl Logins {
+impl WebTokens {
     /// The key that signs for `purpose` now.
     ///
     /// # Errors
     /// When there is none, or it cannot be opened.
     pub fn signer(&self, purpose: KeyPurpose) -> Result<Arc<Signer>, Error> {
-        let found = self.cluster.look(|state| {
+        let found = self.decider.look(|state| {
             state.signing_key(purpose, clock::now()).map(|(id, key)| (id, key.clone()))
         });
         let (id, key) = found.ok_or(Error::Web(KeyError::Sign))?;
@@ -81,7 +81,7 @@ impl Logins {
     /// # Errors
     /// When one cannot be opened.
     pub fn published_keys(&self, purpose: KeyPurpose) -> Result<Vec<Arc<Signer>>, Error> {
-        let keys = self.cluster.look(|state| {
+        let keys = self.decider.look(|state| {
             let signer = state.signing_key(purpose, clock::now()).map(|(id, _)| id);
             let keys = state.signing_keys().filter(|(_, key)| key.purpose == purpose);
             let mut keys: Vec<_> = keys.map(|(id, key)| (id, key.clone())).collect();
@@ -95,13 +95,13 @@ impl Logins {
     /// applications show their own metadata only after they have read ours.
     pub async fn request_saml_key(&self) {
         let has_key = |state: &State| state.has_signing_key(KeyPurpose::Saml);
-        let mut changes = self.cluster.changes();
-        if self.cluster.look(has_key) {
+        let mut changes = self.decider.changes();
+        if self.decider.look(has_key) {
             return;
         }
-        self.web.saml_key_wanted.notify_one();
+        self.saml_key_wanted.notify_one();
         let created =
-            async { while !self.cluster.look(has_key) && changes.changed().await.is_ok() {} };
+            async { while !self.decider.look(has_key) && changes.changed().await.is_ok() {} };
         if timeout(KEY_TIMEOUT, created).await.is_err() {
             tracing::debug!("the first SAML key was not created in time");
         }
@@ -109,18 +109,18 @@ impl Logins {
 
     /// Waits until [`Self::request_saml_key`] has found none.
     pub async fn saml_key_requested(&self) {
-        self.web.saml_key_wanted.notified().await;
+        self.saml_key_wanted.notified().await;
     }
 
     fn open_signer(&self, id: SigningKeyId, held: &SigningKey) -> Result<Arc<Signer>, Error> {
-        let mut opened = self.web.signers.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut opened = self.signers.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(signer) = opened.get(&id) {
             return Ok(signer.clone());
         }
         let clear = self.keys.open(Owner::SigningKey(id), &held.key).map_err(Error::Web)?;
         let key = RsaSigner::from_pkcs8(&clear).map_err(Error::Web)?;
         let signer = Arc::new(Signer { id, certificate: held.certificate.clone(), key });
-        self.cluster
+        self.decider
             .look(|state| opened.retain(|id, _| state.signing_keys().any(|it| it.0 == *id)));
         opened.insert(id, signer.clone());
         Ok(signer)

@@ -24,8 +24,9 @@ use watchword_core::web::{ClientSession, Tokens};
 use watchword_core::{Applied, Command, Refusal};
 
 use super::{Admission, digest, draw};
+use crate::Error;
 use crate::observe::metrics::count_redemption;
-use crate::{Error, Logins};
+use crate::web::WebTokens;
 
 /// How long a code is valid, in milliseconds.
 pub(super) const CODE_MS: u64 = 60_000;
@@ -89,7 +90,7 @@ pub enum GrantError {
     Ended,
 }
 
-impl Logins {
+impl WebTokens {
     /// Seals `admission` and `request` for a minute. The code opens only for the same `purpose`.
     ///
     /// # Errors
@@ -179,7 +180,7 @@ impl Logins {
         token: &str,
     ) -> Result<Option<Arc<ClientSession>>, Error> {
         let Some(id) = id_in(token, REFRESH_MARK).map(id_of) else { return Ok(None) };
-        Ok(self.find(|state| state.valid_client_session(id, clock::now()).cloned()).await?)
+        Ok(self.decider.find(|state| state.valid_client_session(id, clock::now()).cloned()).await?)
     }
 
     /// The client session that an access token opens. A token that this node knows costs no call to
@@ -239,11 +240,11 @@ impl Logins {
             is_current(held, now).then(|| held.clone())
         };
         if !self.was_ready_lately() {
-            self.catch_up().await?;
+            self.decider.catch_up().await?;
         }
-        let found = self.find(find).await?;
+        let found = self.decider.find(find).await?;
         if let Some(session) = &found {
-            self.note_activity(session.user, clock::now());
+            self.observations.note_activity(session.user, clock::now());
         }
         Ok(found)
     }
@@ -252,7 +253,7 @@ impl Logins {
     /// first, because an API that only verifies a JWT never asks again.
     pub fn end_of_access_token(&self, session: &ClientSession) -> Timestamp {
         let end = session.tokens.access_until.min(session.until);
-        self.look(|state| {
+        self.decider.look(|state| {
             let works_at = |ms| state.valid_client_session(session.id, Timestamp(ms)).is_some();
             if works_at(end.0.saturating_sub(1)) {
                 return end;
@@ -290,7 +291,7 @@ impl Logins {
     }
 
     async fn grant(&self, command: Command) -> Result<Result<(), GrantError>, Error> {
-        match self.propose(command).await? {
+        match self.decider.propose(command).await? {
             Applied::Done => Ok(Ok(())),
             Applied::Refused(Refusal::RedeemedAlready) => Ok(Err(GrantError::Used)),
             Applied::Refused(_) => Ok(Err(GrantError::Ended)),
@@ -305,7 +306,7 @@ impl Logins {
         granted: Result<(), GrantError>,
     ) -> Result<Result<IssuedTokens, GrantError>, Error> {
         let NewTokens { id, access, refresh, digests } = new;
-        let held = self.cluster.look(|state| state.valid_client_session(id, clock::now()).cloned());
+        let held = self.decider.look(|state| state.valid_client_session(id, clock::now()).cloned());
         if granted == Err(GrantError::Used) && held.is_some() {
             self.end_client_session(id).await?;
         }

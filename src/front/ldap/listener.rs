@@ -17,7 +17,7 @@ use tokio::time::{sleep, timeout};
 use tokio_rustls::LazyConfigAcceptor;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
-use watchword_auth::Logins;
+use watchword_auth::Binds;
 use watchword_base::accept_loop::{AcceptError, IncomingConnection, Listener, accept_loop};
 use watchword_base::connect::{Stream, Wire};
 use watchword_base::connection_limit::ConnectionLimit;
@@ -56,7 +56,7 @@ pub struct LdapFront(Arc<Shared>);
 
 /// What all connections share.
 pub(crate) struct Shared {
-    pub(crate) logins: Logins,
+    pub(crate) binds: Arc<Binds>,
     pub(crate) tls: Option<Arc<ServerConfig>>,
     handshakes: HandshakeQueue,
     pub(crate) mails: MailIndex,
@@ -71,9 +71,9 @@ pub(crate) struct Shared {
 impl LdapFront {
     /// A front at which all applications together may have `connections_max` connections. `tls`
     /// comes from [`Self::tls`].
-    pub fn new(logins: Logins, tls: Option<Arc<ServerConfig>>, connections_max: usize) -> Self {
+    pub fn new(binds: Arc<Binds>, tls: Option<Arc<ServerConfig>>, connections_max: usize) -> Self {
         Self(Arc::new(Shared {
-            logins,
+            binds,
             tls,
             handshakes: HandshakeQueue::default(),
             mails: MailIndex::default(),
@@ -135,7 +135,7 @@ impl LdapFront {
     ) {
         let (shared, source) = (self.0.clone(), source.ip().to_canonical());
         let changes = shared.clients_revision.subscribe();
-        let application = shared.logins.look(|state| Application::at(state, source));
+        let application = shared.binds.decider.look(|state| Application::at(state, source));
         let slot =
             if application.is_some() { shared.connections.admit(source) } else { Some(slot) };
         let Some(slot) = slot else { return Closing::TooMany.report(source) };
@@ -182,7 +182,7 @@ impl Shared {
     /// Wakes the connections whenever a client has changed.
     async fn follow_clients(&self) -> Infallible {
         loop {
-            let new = self.logins.look(State::clients_revision);
+            let new = self.binds.decider.look(State::clients_revision);
             self.clients_revision.send_if_modified(|known| std::mem::replace(known, new) != new);
             sleep(CLIENT_CHECK).await;
         }

@@ -1,6 +1,7 @@
-//! Finds the client of a request, and hands the request to [`Logins`].
+//! Finds the client of a request, and hands the request to [`Transactions`].
 
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use axum::Router;
 use axum::body::Bytes;
@@ -9,7 +10,7 @@ use axum::http::Method;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use watchword_admin::Admin;
-use watchword_auth::{Check, Error, Logins, RecentError};
+use watchword_auth::{Check, Error, RecentError, Transactions};
 use watchword_base::error_chain::chain;
 use watchword_base::log_throttle;
 use watchword_base::sender::Sender;
@@ -20,13 +21,13 @@ use crate::parameters::Parameters;
 
 #[derive(Clone)]
 struct Front {
-    logins: Logins,
+    transactions: Arc<Transactions>,
     admin: Admin,
 }
 
 /// All routes, each below the key of a client. The caller limits the bodies.
-pub fn router(logins: Logins, admin: Admin) -> Router {
-    Router::new().fallback(serve).with_state(Front { logins, admin })
+pub fn router(transactions: Arc<Transactions>, admin: Admin) -> Router {
+    Router::new().fallback(serve).with_state(Front { transactions, admin })
 }
 
 async fn serve(State(front): State<Front>, head: Parts, body: Bytes) -> Response {
@@ -74,18 +75,24 @@ impl Front {
     async fn client(&self, key: &str, address: IpAddr) -> Result<ClientId, Failure> {
         let client = self.admin.plug_in_with(key).await.map_err(|error| undecided(&error))?;
         let Some(client) = client else {
-            self.logins.recent_errors.record(RecentError::WrongPlugInKey(address));
+            self.transactions
+                .observations
+                .recent_errors
+                .record(RecentError::WrongPlugInKey(address));
             log_throttle::once_a_second("plug_in_key", |suppressed| {
                 tracing::warn!(%address, suppressed, "the path of a plug-in has no valid key");
             });
             return Err(Failure::WrongKey);
         };
-        let is_covered = self.logins.look(|state| {
+        let is_covered = self.transactions.decider.look(|state| {
             let plug_in = state.client(client).and_then(|client| client.privacyidea());
             plug_in.is_some_and(|plug_in| plug_in.covers(address))
         });
         if !is_covered {
-            self.logins.recent_errors.record(RecentError::MisplacedPlugIn(address));
+            self.transactions
+                .observations
+                .recent_errors
+                .record(RecentError::MisplacedPlugIn(address));
             log_throttle::once_a_second("plug_in_address", |suppressed| {
                 tracing::warn!(%address, %client, suppressed, "a plug-in is not at an address of its client");
             });
@@ -100,12 +107,13 @@ impl Front {
         address: IpAddr,
         parameters: &Parameters,
     ) -> Result<Answer, Failure> {
-        let username = self.logins.look(|state| parameters.username_in(state))?.into();
+        let username =
+            self.transactions.decider.look(|state| parameters.username_in(state))?.into();
         let typed = parameters.typed()?;
         let transaction = parameters.transaction().map(str::to_owned);
         let is_windows_logon = parameters.is_windows_logon;
         let check = Check { client, address, username, typed, transaction, is_windows_logon };
-        match self.logins.check(check).await {
+        match self.transactions.check(check).await {
             Ok(outcome) => Ok(Answer::Checked(outcome)),
             Err(Error::RateLimited) => Err(Failure::RateLimited),
             Err(error) => Err(undecided(&error)),
@@ -114,8 +122,8 @@ impl Front {
 
     fn poll(&self, client: ClientId, transaction: &str) -> Result<Answer, Failure> {
         // A node that is cut off would never hear of the approval.
-        match self.logins.is_ready() {
-            true => Ok(Answer::Polled(self.logins.transaction_status(client, transaction))),
+        match self.transactions.decider.is_ready() {
+            true => Ok(Answer::Polled(self.transactions.transaction_status(client, transaction))),
             false => Err(Failure::Undecided),
         }
     }

@@ -39,7 +39,7 @@ use super::{gateway, shared_address, state_attribute};
 use crate::RadiusConfig;
 use crate::metrics as names;
 use watchword_auth::{
-    AccountingResult, Logins, Outcome, QueueFull, RecentError, Relayed, RequestStage,
+    AccountingResult, Logins, Observations, Outcome, QueueFull, RecentError, Relayed, RequestStage,
 };
 use watchword_base::balancer::{Datagram, DatagramSessions, HeaderFault};
 use watchword_base::error_chain::chain;
@@ -62,6 +62,7 @@ const WAITING_MAX: usize = 32_768;
 /// The RADIUS front's shared parts.
 pub struct RadiusHandler {
     logins: Logins,
+    observations: Arc<Observations>,
     sessions: DatagramSessions,
     clients: ClientTable,
     duplicates: DuplicateCache,
@@ -151,9 +152,10 @@ impl RadiusHandler {
         let keep_ms = u64::try_from(config.duplicate_window.as_millis()).unwrap_or(u64::MAX);
         Self {
             sessions: DatagramSessions::new(
-                logins.balancers("radius", &config.proxy_protocol_from),
+                logins.observations.balancers("radius", &config.proxy_protocol_from),
             ),
             eap: EapFront::new(logins.clone(), keys.clone()),
+            observations: logins.observations.clone(),
             logins,
             clients: ClientTable::new(keys),
             duplicates: DuplicateCache::new(CacheLimits { keep_ms, ..CacheLimits::default() }),
@@ -242,7 +244,7 @@ impl RadiusHandler {
             && let Some(secret) = proof.age_of_secret(&packet, &client)
         {
             let from = source.ip().to_canonical().to_string();
-            self.logins.secret_uses.note(client.id, until, from, secret);
+            self.observations.secret_uses.note(client.id, until, from, secret);
         }
         if packet.code == Code::StatusServer {
             let gateway = gateway::gateway(&client, source);
@@ -271,7 +273,9 @@ impl RadiusHandler {
         });
         if matches!(found, Err(DropCause::UnknownNasIdentifier)) {
             let name = shared_address::nas_identifier(packet).into();
-            self.logins.recent_errors.record(RecentError::UnknownNasIdentifier(address, name));
+            self.observations
+                .recent_errors
+                .record(RecentError::UnknownNasIdentifier(address, name));
         }
         found
     }
@@ -360,9 +364,10 @@ impl RadiusHandler {
         }
         let may_continue = || {
             packet.first(AttributeType::STATE).is_some()
-                || self.logins.awaits_user(request_id(&packet, client.id, proof.connection))
+                || self.logins.decider.awaits_user(request_id(&packet, client.id, proof.connection))
         };
-        if service == Service::Authentication && self.logins.admission.admit(may_continue).is_err()
+        if service == Service::Authentication
+            && self.logins.decider.admission.admit(may_continue).is_err()
         {
             return Err(DropCause::Overload);
         }
@@ -389,7 +394,7 @@ impl RadiusHandler {
         proof: &SenderProof,
         source: SocketAddr,
     ) -> Result<(), DropCause> {
-        let monitor = &self.logins.gateways;
+        let monitor = &self.observations.gateways;
         if proof.is_protected {
             monitor.requests.note(gateway::gateway(client, source));
         }
@@ -411,13 +416,13 @@ impl RadiusHandler {
 
     /// The requests in flight, except those that wait for their users' answers and cost only memory.
     pub(super) fn working(&self) -> usize {
-        self.in_flight().saturating_sub(self.logins.waiting() + self.eap.waiting())
+        self.in_flight().saturating_sub(self.logins.prompts.waiting() + self.eap.waiting())
     }
 
     /// The table of clients, as new as this node's state.
     pub(super) fn clients(&self) -> &ClientTable {
         if !self.logins.look(|state| self.clients.is_of(state)) {
-            self.clients.update(&self.logins.state());
+            self.clients.update(&self.logins.decider.state());
         }
         &self.clients
     }
@@ -445,13 +450,13 @@ impl RadiusHandler {
         gateway: RadiusGateway,
     ) -> Result<Disposition, DropCause> {
         if service == Service::Authentication {
-            self.logins.gateways.requests.note(gateway);
-            if self.logins.gateways.drill.ignores_status(gateway) {
+            self.observations.gateways.requests.note(gateway);
+            if self.observations.gateways.drill.ignores_status(gateway) {
                 return Err(DropCause::Drill);
             }
         }
         let code = match service {
-            Service::Authentication if !self.logins.serves() => {
+            Service::Authentication if !self.logins.decider.serves() => {
                 return Err(DropCause::NotReady);
             }
             Service::Authentication => Code::AccessAccept,
@@ -498,7 +503,7 @@ impl RadiusHandler {
                 None => {
                     // It is no login, so the sign-in log will not show it.
                     let unsigned = RecentError::Unsigned(source.ip().to_canonical());
-                    self.logins.recent_errors.record(unsigned);
+                    self.observations.recent_errors.record(unsigned);
                     Err(RejectCause::NoUserPassword)
                 }
             };
@@ -511,7 +516,7 @@ impl RadiusHandler {
                     }
                     // An unsigned request proves its gateway only by a right password.
                     if !proof.is_protected && code_of(&outcome) != Code::AccessReject {
-                        self.logins.gateways.requests.note(gateway::gateway(&client, source));
+                        self.observations.gateways.requests.note(gateway::gateway(&client, source));
                     }
                     let built = build_reply(&mut buffer, &outcome, &packet, &proof.secret);
                     check_built(built, &client)?.map(|()| {
@@ -537,10 +542,10 @@ impl RadiusHandler {
     /// cause.
     fn report_drop(&self, cause: DropCause, source: SocketAddr) {
         if let Some(error) = cause.recent_error(source.ip()) {
-            self.logins.recent_errors.record(error);
+            self.observations.recent_errors.record(error);
         }
         if matches!(cause, DropCause::Overload) {
-            self.logins.admission.note_overload();
+            self.logins.decider.admission.note_overload();
         }
         let cause = cause.name();
         counter!(names::RADIUS_DROPPED, "cause" => cause).increment(1);
@@ -555,14 +560,15 @@ impl RadiusHandler {
         let CheckedRequest { client, datagram, source, proof, token, .. } = checked;
         let packet = Packet::parse(&datagram)?;
         if let Some(report) = gateway::accounting_report(&packet, &client, source) {
-            self.logins
+            self.observations
                 .gateways
                 .accounting
                 .push(report)
                 .map_err(|QueueFull| DropCause::NotForwarded)?;
         }
         let attributes = Relayed::of_radius(relay::take_request(&packet));
-        let passed = self.logins.account(client.id, &attributes, client.timeout).await;
+        let passed =
+            self.logins.radius_clients.account(client.id, &attributes, client.timeout).await;
         let handled = match passed {
             Ok(AccountingResult::PassedOn) => "passed_on",
             Ok(AccountingResult::Noted) => "noted",
@@ -639,8 +645,10 @@ impl RadiusHandler {
         }
         let (logins, client) = (self.logins.clone(), client.clone());
         tokio::spawn(async move {
-            let learnt =
-                logins.learn_client((client.id, client.revision), (address, gateway), shown).await;
+            let learnt = logins
+                .radius_clients
+                .learn_client((client.id, client.revision), (address, gateway), shown)
+                .await;
             if let Err(error) = learnt {
                 let client = &client.name;
                 tracing::warn!(%client, %address, %error, "cannot record the client's capabilities");
@@ -656,7 +664,8 @@ pub(super) async fn decide(
     client: &KnownClient,
     (source, received): (SocketAddr, Duration),
 ) -> Result<Result<Outcome, RejectCause>, DropCause> {
-    let note = |stage| logins.request_log.note(client.id, stage, source.ip(), received);
+    let note =
+        |stage| logins.observations.request_log.note(client.id, stage, source.ip(), received);
     note(RequestStage::Arrived);
     let result = logins.for_client(client.id).authenticate(request).await;
     note(RequestStage::of(&result));

@@ -128,7 +128,8 @@ fn read_credential(packet: &Packet<'_>, proof: &SenderProof) -> Option<Credentia
 /// sends it unsigned, with a User-Password of no bytes. That does not prove the secret, so the State must be ours.
 pub(super) fn is_empty_answer(packet: &Packet<'_>, client: &KnownClient, logins: &Logins) -> bool {
     packet.first(AttributeType::USER_PASSWORD).is_some_and(<[u8]>::is_empty)
-        && state_attribute::read(packet).is_some_and(|token| logins.has_issued(client.id, &token))
+        && state_attribute::read(packet)
+            .is_some_and(|token| logins.replies.has_issued(client.id, &token))
 }
 
 /// Tells gateways apart that share an address. Each request names its gateway (RFC 2865 section

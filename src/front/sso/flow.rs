@@ -66,7 +66,7 @@ pub(crate) fn pages() -> Router<Site> {
 }
 
 async fn keep(sso: &Sso, visitor: &Visitor, mut request: SignInRequest) -> PageResult {
-    let since = sso.logins.next_attempt(request.demands).await.map_err(PageError::internal)?;
+    let since = sso.web.next_attempt(request.demands).await.map_err(PageError::internal)?;
     request.demands.since = Some(since);
     if let Some(response) = pending::store(sso, visitor, &request)? {
         return Ok(response);
@@ -105,10 +105,7 @@ async fn next_step(
             && !request.is_passive
             && !matches!(request.protocol, Protocol::Entra(_)),
     };
-    sso.logins
-        .enter_web(request.client, request.demands, &browser)
-        .await
-        .map_err(PageError::internal)
+    sso.web.enter_web(request.client, request.demands, &browser).await.map_err(PageError::internal)
 }
 
 /// Asks before the phone rings. Any site can send a browser here.
@@ -200,7 +197,7 @@ async fn first_page(
             return Applications.sign_in_form(page, typed.unwrap_or(&request.username));
         }
         WebStep::NeedsSecond { user, .. } => {
-            let username = &sso.logins.look(|state| state.own_name(user));
+            let username = &sso.web.decider.look(|state| state.own_name(user));
             let page = with_reason(visitor.page().await);
             let may_switch = request.demands.user.is_none();
             let is_for_entra = matches!(request.protocol, Protocol::Entra(_));
@@ -235,7 +232,7 @@ struct PromptPage<'a> {
 }
 
 async fn prompt(sso: &Sso, visitor: &Visitor, user: UserId) -> PageResult {
-    let found = sso.logins.look(|state| {
+    let found = sso.web.decider.look(|state| {
         let (_, campaign) = state.campaign_prompt(user, clock::now().max(state.time()))?;
         Some((CampaignTask::from(campaign), state.own_name(user)))
     });
@@ -255,7 +252,7 @@ async fn skip_prompt(
     visitor: Visitor,
 ) -> PageResult {
     if let Some(secret) = visitor.session()
-        && let Err(error) = sso.logins.skip_prompt(secret).await
+        && let Err(error) = sso.web.skip_prompt(secret).await
     {
         tracing::warn!(error = chain(&error), "cannot record a skipped campaign prompt");
     }
@@ -282,7 +279,7 @@ async fn step_up(
         return Ok(visitor.redirect(""));
     };
     let step = visitor.first_step(&form.step)?;
-    let ticket = sso.logins.step_up_ticket(request.client, (user, first), &step.key);
+    let ticket = sso.web.step_up_ticket(request.client, (user, first), &step.key);
     let ticket = Some(ticket.map_err(PageError::internal)?);
     visitor.begin_with_ticket(PageStep { ticket, ..step }).await
 }

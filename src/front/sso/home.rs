@@ -27,11 +27,11 @@ pub(crate) async fn signed_in_name(
     visitor: &Visitor,
 ) -> Result<Option<String>, PageError> {
     let session = match visitor.session() {
-        Some(secret) => sso.logins.web_session(secret).await.map_err(PageError::internal)?,
+        Some(secret) => sso.web.web_session(secret).await.map_err(PageError::internal)?,
         None => None,
     };
     let user = session.and_then(|(_, session)| session.person());
-    Ok(user.map(|user| sso.logins.look(|state| state.own_name(user).to_string())))
+    Ok(user.map(|user| sso.web.decider.look(|state| state.own_name(user).to_string())))
 }
 
 async fn home(Extension(sso): Extension<Sso>, visitor: Visitor) -> PageResult {

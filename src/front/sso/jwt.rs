@@ -4,8 +4,8 @@
 use aws_lc_rs::signature::{RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents};
 use data_encoding::{BASE64, BASE64URL_NOPAD};
 use serde_json::{Map, Value, json};
-use watchword_auth::web::Signer;
-use watchword_auth::{Error, Logins};
+use watchword_auth::Error;
+use watchword_auth::web::{Signer, WebTokens};
 use watchword_core::web::KeyPurpose;
 
 /// The `typ` of an ID token.
@@ -62,12 +62,12 @@ impl<'a> UnverifiedToken<'a> {
 }
 
 /// Signs `claims` with the cluster's current key, as a token whose `typ` is `kind`.
-pub(crate) fn sign(logins: &Logins, kind: &str, claims: &Value) -> Result<String, Error> {
-    logins.signer(KeyPurpose::Tokens)?.sign_token(kind, claims)
+pub(crate) fn sign(web: &WebTokens, kind: &str, claims: &Value) -> Result<String, Error> {
+    web.signer(KeyPurpose::Tokens)?.sign_token(kind, claims)
 }
 
 /// All keys that sign tokens, have done so, or will.
-pub(crate) fn key_set(logins: &Logins) -> Result<Value, Error> {
+pub(crate) fn key_set(web: &WebTokens) -> Result<Value, Error> {
     let entry = |signer: &Signer| {
         let (n, e) = signer.public_numbers();
         json!({
@@ -80,6 +80,6 @@ pub(crate) fn key_set(logins: &Logins) -> Result<Value, Error> {
             "x5c": [BASE64.encode(&signer.certificate)],
         })
     };
-    let keys = logins.published_keys(KeyPurpose::Tokens)?;
+    let keys = web.published_keys(KeyPurpose::Tokens)?;
     Ok(json!({"keys": keys.iter().map(|signer| entry(signer)).collect::<Vec<_>>()}))
 }

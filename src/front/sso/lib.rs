@@ -29,8 +29,7 @@ use axum::Router;
 use axum::extract::{Request, State};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
-use watchword_auth::Logins;
-use watchword_auth::web::WebRefusal;
+use watchword_auth::web::{WebRefusal, WebTokens};
 use watchword_base::sender::{self, Sender};
 use watchword_core::id::ClientId;
 use watchword_sign_in::{NodeApi, Site};
@@ -41,7 +40,7 @@ pub use saml::saml_request_issuer;
 pub const BODY_BYTES_MAX: usize = 64 * 1024;
 
 /// The routes below [`watchword_api::SSO_PATH`]. The sign-in pages call the API by `nodes`.
-pub fn router(logins: Logins, nodes: NodeApi) -> Router {
+pub fn router(web: Arc<WebTokens>, nodes: NodeApi) -> Router {
     let site = Site::new(&profile::Applications, nodes);
     // Other sites and programs call these, so the rules for the site's own forms do not apply.
     let open = [oidc::routes(), entra::routes(), saml::routes(), proxy::routes()];
@@ -52,26 +51,26 @@ pub fn router(logins: Logins, nodes: NodeApi) -> Router {
     site.serve(home::pages().merge(oidc::pages()).merge(saml::pages()))
         .merge(open)
         .nest_service(pending::PATH, requests)
-        .layer(from_fn_with_state(logins, add_sso))
+        .layer(from_fn_with_state(web, add_sso))
 }
 
 /// The routes below [`watchword_api::OAUTH_METADATA_PATH`].
-pub fn metadata_router(logins: Logins) -> Router {
-    oidc::metadata().layer(from_fn_with_state(logins, add_sso))
+pub fn metadata_router(web: Arc<WebTokens>) -> Router {
+    oidc::metadata().layer(from_fn_with_state(web, add_sso))
 }
 
-async fn add_sso(State(logins): State<Logins>, request: Request, next: Next) -> Response {
+async fn add_sso(State(web): State<Arc<WebTokens>>, request: Request, next: Next) -> Response {
     let (mut head, body) = request.into_parts();
-    let previous = logins.look(|state| state.settings().previous_url());
+    let previous = web.decider.look(|state| state.settings().previous_url());
     let previous_url = previous.filter(|url| url.eq_ignore_ascii_case(&sender::origin(&head)));
-    head.extensions.insert(Sso { logins, previous_url });
+    head.extensions.insert(Sso { web, previous_url });
     next.run(Request::from_parts(head, body)).await
 }
 
 /// What each handler gets as an extension.
 #[derive(Clone)]
 struct Sso {
-    logins: Logins,
+    web: Arc<WebTokens>,
     /// The setting `app.previous_url`, if the request was sent there. An application that was set up with
     /// it expects it as the issuer.
     previous_url: Option<Arc<str>>,
@@ -81,7 +80,7 @@ impl Sso {
     /// The address of this front as applications know it, without a slash at its end. It always comes
     /// from a setting: a forged `Host` must not get into a token. `None`: `app.url` is not set.
     fn base_url(&self) -> Option<String> {
-        let current = || self.logins.look(|state| state.settings().app_url());
+        let current = || self.web.decider.look(|state| state.settings().app_url());
         watchword_api::sso_url(&self.previous_url.clone().unwrap_or_else(current))
     }
 
@@ -94,6 +93,6 @@ impl Sso {
         detail: impl Into<String>,
     ) {
         let (from, detail) = (from.to_string(), detail.into());
-        self.logins.web_refusals.note(WebRefusal { client, from, cause, detail });
+        self.web.refusals.note(WebRefusal { client, from, cause, detail });
     }
 }

@@ -45,7 +45,7 @@ pub(crate) fn store(
 ) -> Result<Option<Response>, PageError> {
     let id = HEXLOWER.encode(&random::bytes::<8>().map_err(PageError::internal)?);
     let root = format!("{SSO_PATH}{PATH}/{id}");
-    let sealed = sso.logins.seal_for_web(&root, request, u64::from(SECONDS) * 1000);
+    let sealed = sso.web.seal_for_web(&root, request, u64::from(SECONDS) * 1000);
     let sealed = sealed.map_err(PageError::internal)?;
     let response = Redirect::to(&format!("{root}/")).into_response();
     let fits = sealed.len() <= COOKIES.len() * COOKIE_BYTES;
@@ -85,8 +85,8 @@ pub(crate) async fn open(
     let root: Arc<str> = format!("{SSO_PATH}{PATH}/{id}").into();
     let sealed: String =
         COOKIES.iter().filter_map(|name| cookie(request.headers(), name)).collect();
-    let found = sso.logins.open_from_web::<SignInRequest>(&root, &sealed).and_then(|request| {
-        let name = sso.logins.look(|state| {
+    let found = sso.web.open_from_web::<SignInRequest>(&root, &sealed).and_then(|request| {
+        let name = sso.web.decider.look(|state| {
             let client = state.client(request.client)?;
             let name = Some(&client.policy.application).filter(|name| !name.is_empty());
             Some(name.unwrap_or(&client.name).clone())

@@ -35,12 +35,13 @@ pub(crate) async fn question(
     form: Confirmation<'_>,
 ) -> Result<Option<Response>, PageError> {
     let session = match visitor.session() {
-        Some(secret) => sso.logins.web_session(secret).await.map_err(PageError::internal)?,
+        Some(secret) => sso.web.web_session(secret).await.map_err(PageError::internal)?,
         None => None,
     };
     let signed_in = session.and_then(|(_, it)| Some((it.person()?, it.web.as_ref()?.sid)));
     let Some((user, _)) = signed_in.filter(|(_, sid)| !is_named(*sid)) else { return Ok(None) };
-    let (page, username) = (visitor.page().await, sso.logins.look(|state| state.own_name(user)));
+    let (page, username) =
+        (visitor.page().await, sso.web.decider.look(|state| state.own_name(user)));
     let Confirmation { action, fields } = form;
     render(&SignOutPage { page, username: &username, action, fields }).map(Some)
 }
@@ -54,7 +55,7 @@ pub(crate) async fn end(
     is_after_form: bool,
 ) -> Response {
     let may_be_open = match visitor.session() {
-        Some(secret) => !matches!(sso.logins.web_session(secret).await, Ok(None)),
+        Some(secret) => !matches!(sso.web.web_session(secret).await, Ok(None)),
         None => visitor.has_failed_sign_out(),
     };
     let answer = match back {

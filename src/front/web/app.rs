@@ -16,29 +16,29 @@ use data_encoding::BASE64;
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use watchword_admin::Admin;
 use watchword_api::{SDK_PATH, WAIT_SECONDS_MAX};
+use watchword_auth::{
+    AppAnswer, AppError, Decider, EnrolledApp, Prompts, ProviderCallback, StandardQuestion,
+    Subscription,
+};
 use watchword_base::clock::rfc3339;
+use watchword_base::log_throttle;
 use watchword_base::output::plain;
+use watchword_base::sender::Sender;
 use watchword_core::Refusal;
 use watchword_core::id::{ChallengeId, DeviceId};
 use watchword_core::login::browser::{BrowserName, System};
 use watchword_core::recording::Prompt;
 use watchword_core::time::Timestamp;
+use watchword_keys::certificate::ServerCertificate;
 use zeroize::Zeroizing;
 
 use super::error::ApiError;
 use super::origin::is_own;
-use super::page;
 use super::request::{AnyInput, Json, Path, ProviderForm};
 use super::route::{BodyLimits, Origins, Routes, get, post};
-use super::sdk;
-use watchword_admin::Admin;
-use watchword_auth::{
-    AppAnswer, AppError, EnrolledApp, Logins, ProviderCallback, StandardQuestion, Subscription,
-};
-use watchword_base::log_throttle;
-use watchword_base::sender::Sender;
-use watchword_keys::certificate::ServerCertificate;
+use super::{page, sdk};
 
 /// Where the routes for apps are.
 pub const APP_PATH: &str = "/MultiFactorAuthMobile/v1";
@@ -256,7 +256,7 @@ struct PushKey {
 }
 
 /// All routes. The node shows `certificate` to phones.
-pub fn router(logins: Logins, certificate: Arc<ServerCertificate>) -> Router {
+pub fn router(prompts: Arc<Prompts>, certificate: Arc<ServerCertificate>) -> Router {
     let routes = Routes::new()
         .route(Activation::PATH, post(activate))
         .route("/account", post(account))
@@ -272,11 +272,11 @@ pub fn router(logins: Logins, certificate: Arc<ServerCertificate>) -> Router {
         .route("/voice/{login}/{device}", post(begin_voice))
         .route("/voice/{login}/{device}/{turn}", post(next_twiml))
         .route("/said/{language}/{prompt}", get(recording));
-    let (state, origins) = (logins.clone(), own_pages(logins, certificate));
+    let origins = own_pages(prompts.decider.clone(), certificate);
     let routes = Router::new()
         .nest(APP_PATH, routes.into_router())
         .merge(page::router())
-        .with_state(state)
+        .with_state(prompts)
         .layer(Extension(origins));
     BodyLimits { bytes_max: BODY_BYTES_MAX, timeout: Some(BODY_TIMEOUT) }.of(routes)
 }
@@ -284,15 +284,18 @@ pub fn router(logins: Logins, certificate: Arc<ServerCertificate>) -> Router {
 /// The API for programs, beside the routes of `router`.
 pub fn with_sdk(
     router: Router,
-    logins: Logins,
+    decider: &Decider,
     admin: Admin,
     certificate: Arc<ServerCertificate>,
 ) -> Router {
-    let origins = own_pages(logins.clone(), certificate);
+    let origins = own_pages(decider.clone(), certificate);
     let api = sdk::router(admin).layer(Extension(origins));
     router.nest_service(
         SDK_PATH,
-        api.layer(axum::middleware::from_fn_with_state(logins, sdk::overload::shed)),
+        api.layer(axum::middleware::from_fn_with_state(
+            decider.admission.clone(),
+            sdk::overload::shed,
+        )),
     )
 }
 
@@ -303,21 +306,21 @@ pub fn with_pages(router: Router, path: &str, pages: Router, bytes_max: usize) -
 }
 
 /// The pages of the nodes, which may change something.
-fn own_pages(logins: Logins, certificate: Arc<ServerCertificate>) -> Origins {
+fn own_pages(decider: Decider, certificate: Arc<ServerCertificate>) -> Origins {
     Origins::new(move |origin, host| {
-        let urls = logins.look(|it| [Some(it.settings().app_url()), it.settings().previous_url()]);
+        let urls = decider.look(|it| [Some(it.settings().app_url()), it.settings().previous_url()]);
         let mut urls = urls.into_iter().flatten();
         urls.any(|public| is_own(origin, &public, host, |name| certificate.is_for(name)))
     })
 }
 
 async fn activate(
-    State(logins): State<Logins>,
+    State(prompts): State<Arc<Prompts>>,
     Extension(address): Extension<Sender>,
     Json(new): Json<Activation>,
 ) -> Result<Json<Activated>, ApiError> {
     let key = bytes(&new.public_key)?;
-    let app = logins.activate_app(&new.code, &key, &new.label).await;
+    let app = prompts.activate_app(&new.code, &key, &new.label).await;
     if matches!(app, Err(AppError::TooManyCodes | AppError::Refused(Refusal::ActivationUnknown))) {
         log_throttle::once_a_second("activation", |suppressed| {
             tracing::warn!(%address, suppressed, "an activation code was wrong");
@@ -327,12 +330,12 @@ async fn activate(
 }
 
 async fn account(
-    State(logins): State<Logins>,
+    State(prompts): State<Arc<Prompts>>,
     Json(request): Json<LoginsRequest>,
 ) -> Result<Json<Activated>, ApiError> {
     let device = request.device.parse().map_err(|_| AppError::Unknown)?;
     let (time, signature) = (Timestamp(request.time), bytes(&request.signature)?);
-    Ok(Json(activated(&logins.app_account(device, time, &signature).await?)))
+    Ok(Json(activated(&prompts.app_account(device, time, &signature).await?)))
 }
 
 fn activated(app: &EnrolledApp) -> Activated {
@@ -346,13 +349,13 @@ fn activated(app: &EnrolledApp) -> Activated {
 }
 
 async fn waiting_logins(
-    State(logins): State<Logins>,
+    State(prompts): State<Arc<Prompts>>,
     Json(request): Json<LoginsRequest>,
 ) -> Result<Json<Vec<WaitingLogin>>, ApiError> {
     let device = request.device.parse().map_err(|_| AppError::Unknown)?;
     let (time, signature) = (Timestamp(request.time), bytes(&request.signature)?);
     let timeout = Duration::from_secs(request.wait_seconds.min(WAIT_SECONDS_MAX));
-    let questions = logins.approval_requests(device, time, &signature, timeout).await?;
+    let questions = prompts.approval_requests(device, time, &signature, timeout).await?;
     let waiting = questions.into_iter().map(|question| WaitingLogin {
         login: question.challenge.to_string(),
         application: plain(&question.application).into_owned(),
@@ -374,7 +377,7 @@ async fn waiting_logins(
 }
 
 async fn answer(
-    State(logins): State<Logins>,
+    State(prompts): State<Arc<Prompts>>,
     Json(request): Json<AnswerRequest>,
 ) -> Result<StatusCode, ApiError> {
     let device = request.device.parse().map_err(|_| AppError::Unknown)?;
@@ -383,113 +386,113 @@ async fn answer(
     let signature = bytes(&request.signature)?;
     let AnswerRequest { answer, number, pin, .. } = request;
     let pin = pin.map(|pin| Zeroizing::new(pin.as_bytes().to_vec()));
-    logins.answer_login(device, login, answer, number, pin, &signature).await?;
+    prompts.answer_login(device, login, answer, number, pin, &signature).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn push_key(State(logins): State<Logins>) -> Result<Json<PushKey>, ApiError> {
-    Ok(Json(PushKey { key: logins.push_key().map_err(AppError::from)? }))
+async fn push_key(State(prompts): State<Arc<Prompts>>) -> Result<Json<PushKey>, ApiError> {
+    Ok(Json(PushKey { key: prompts.push_key().map_err(AppError::from)? }))
 }
 
 async fn wake(
-    State(logins): State<Logins>,
+    State(prompts): State<Arc<Prompts>>,
     Json(request): Json<PushRequest>,
 ) -> Result<StatusCode, ApiError> {
     let device = request.device.parse().map_err(|_| AppError::Unknown)?;
     let (time, signature) = (Timestamp(request.time), bytes(&request.signature)?);
-    logins.wake_app(device, time, &request.subscription, &signature).await?;
+    prompts.wake_app(device, time, &request.subscription, &signature).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 async fn test_push(
-    State(logins): State<Logins>,
+    State(prompts): State<Arc<Prompts>>,
     Json(request): Json<TestPushRequest>,
 ) -> Result<StatusCode, ApiError> {
     let device = request.device.parse().map_err(|_| AppError::Unknown)?;
-    logins.test_push(device, Timestamp(request.time), &bytes(&request.signature)?).await?;
+    prompts.test_push(device, Timestamp(request.time), &bytes(&request.signature)?).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 async fn remove(
-    State(logins): State<Logins>,
+    State(prompts): State<Arc<Prompts>>,
     Json(request): Json<RemovalRequest>,
 ) -> Result<StatusCode, ApiError> {
     let device = request.device.parse().map_err(|_| AppError::Unknown)?;
     let (time, signature) = (Timestamp(request.time), bytes(&request.signature)?);
-    logins.remove_app(device, time, request.even_if_last, &signature).await?;
+    prompts.remove_app(device, time, request.even_if_last, &signature).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 async fn take_key(
-    State(logins): State<Logins>,
+    State(prompts): State<Arc<Prompts>>,
     Json(request): Json<PasscodeKeyRequest>,
 ) -> Result<StatusCode, ApiError> {
     let device = request.device.parse().map_err(|_| AppError::Unknown)?;
     let (time, signature) = (Timestamp(request.time), bytes(&request.signature)?);
     let key = Zeroizing::new(bytes(&request.key)?);
-    logins.take_app_key(device, time, &key, &signature).await?;
+    prompts.take_app_key(device, time, &key, &signature).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Processes a provider's report about a text. The empty `Response` says that the provider must not
 /// answer the user.
 async fn process_sms_callback(
-    State(logins): State<Logins>,
+    State(prompts): State<Arc<Prompts>>,
     news: ProviderForm,
 ) -> Result<Response, ApiError> {
-    logins.process_sms_callback(&provider_report(&news)).await?;
+    prompts.process_sms_callback(&provider_report(&news)).await?;
     Ok(([(CONTENT_TYPE, "text/xml")], "<Response/>").into_response())
 }
 
 /// Processes the report that a text did not arrive. The status is 200, because Kannel accepts no
 /// other.
 async fn note_lost_sms(
-    State(logins): State<Logins>,
+    State(prompts): State<Arc<Prompts>>,
     Path((login, proof)): Path<(String, String)>,
     AnyInput: AnyInput,
 ) -> Result<StatusCode, ApiError> {
     let login = login.parse().map_err(|_| AppError::Unknown)?;
-    logins.note_lost_sms(login, &proof).await?;
+    prompts.note_lost_sms(login, &proof).await?;
     Ok(StatusCode::OK)
 }
 
 /// Tells a provider that makes calls itself what to say first.
 async fn begin_voice(
-    State(logins): State<Logins>,
+    State(prompts): State<Arc<Prompts>>,
     Path((login, device)): Path<(String, String)>,
     news: ProviderForm,
 ) -> Result<Response, ApiError> {
-    say(&logins, (&login, &device), None, &news).await
+    say(&prompts, (&login, &device), None, &news).await
 }
 
 /// Tells it what to say next.
 async fn next_twiml(
-    State(logins): State<Logins>,
+    State(prompts): State<Arc<Prompts>>,
     Path((login, device, turn)): Path<(String, String, String)>,
     news: ProviderForm,
 ) -> Result<Response, ApiError> {
-    say(&logins, (&login, &device), Some(&turn), &news).await
+    say(&prompts, (&login, &device), Some(&turn), &news).await
 }
 
 async fn say(
-    logins: &Logins,
+    prompts: &Arc<Prompts>,
     (login, device): (&str, &str),
     turn: Option<&str>,
     news: &ProviderForm,
 ) -> Result<Response, ApiError> {
     let (login, device) = ids(login, device)?;
-    let said = logins.next_twiml(login, device, turn, &provider_report(news)).await?;
+    let said = prompts.next_twiml(login, device, turn, &provider_report(news)).await?;
     Ok(([(CONTENT_TYPE, "text/xml")], said).into_response())
 }
 
 /// Sends an administrator's recording. It is no secret, because everybody who is called hears it.
 async fn recording(
-    State(logins): State<Logins>,
+    State(prompts): State<Arc<Prompts>>,
     Path((language, prompt)): Path<(String, String)>,
     AnyInput: AnyInput,
 ) -> Response {
     let spoken = language.parse().ok().zip(Prompt::parse(&prompt));
-    match spoken.and_then(|spoken| logins.recording(spoken)) {
+    match spoken.and_then(|spoken| prompts.recording(spoken)) {
         Some(sound) => ([(CONTENT_TYPE, "audio/ulaw")], sound.as_ref().to_vec()).into_response(),
         None => {
             let reason = "recording not found";
@@ -500,12 +503,12 @@ async fn recording(
 
 /// Processes the report how such a call has ended.
 async fn end_call(
-    State(logins): State<Logins>,
+    State(prompts): State<Arc<Prompts>>,
     Path((login, device)): Path<(String, String)>,
     news: ProviderForm,
 ) -> Result<StatusCode, ApiError> {
     let (login, device) = ids(&login, &device)?;
-    logins.end_call(login, device, &provider_report(&news)).await?;
+    prompts.end_call(login, device, &provider_report(&news)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -4,7 +4,7 @@
 //! the API in [`super::app`], and the portal's colour and logo.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 use axum::Router;
 use axum::extract::State;
@@ -13,7 +13,7 @@ use axum::response::Redirect;
 use axum::routing::get;
 use serde_json::json;
 use watchword_api::PORTAL_PAGE;
-use watchword_auth::{APP_PAGE, Logins};
+use watchword_auth::{APP_PAGE, Prompts};
 use watchword_base::language::{Translation, english};
 use watchword_base::output::fill;
 use watchword_core::settings::Settings;
@@ -74,7 +74,7 @@ const HEADERS: [(HeaderName, &str); 4] = [
 type Branded = fn(&Settings) -> String;
 
 /// The routes of the page and its files.
-pub(super) fn router() -> Router<Logins> {
+pub(super) fn router() -> Router<Arc<Prompts>> {
     let to_page = || async { Redirect::to(APP_PAGE) };
     let to_portal = || async { Redirect::to(PORTAL_PAGE) };
     let mut router = Router::new()
@@ -87,8 +87,8 @@ pub(super) fn router() -> Router<Logins> {
         ("app.webmanifest", "application/manifest+json", manifest),
     ];
     for (name, kind, make) in branded {
-        let file = move |State(logins): State<Logins>| async move {
-            (HEADERS, [(CONTENT_TYPE, kind)], logins.look(|state| make(state.settings())))
+        let file = move |State(prompts): State<Arc<Prompts>>| async move {
+            (HEADERS, [(CONTENT_TYPE, kind)], prompts.decider.look(|state| make(state.settings())))
         };
         router = router.route(&format!("{APP_PAGE}{name}"), get(file));
     }

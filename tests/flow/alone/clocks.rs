@@ -24,7 +24,7 @@ fn a_deputy_whose_clock_jumps_is_silent_until_it_is_right_again() {
         let step = it.odd().await;
         it.deputy.put_ahead(OFF);
         assert_eq!(it.at_branch(step + OFF_STEPS).await, None);
-        let status = it.deputy.run(async |node| node.logins.deputy_status()).await;
+        let status = it.deputy.run(async |node| node.logins.deputy.deputy_status()).await;
         assert!(status.obstacle.as_ref().is_some_and(|it| it.contains("clock")), "{status:?}");
         it.deputy.put_back(2 * OFF);
         assert_eq!(it.at_branch(step - OFF_STEPS).await, None);

@@ -57,7 +57,7 @@ fn the_question_of_a_sign_in_page_belongs_to_the_side_that_has_asked_it() {
         let cluster = it.deputy.run(async |node| node.logins).await;
         let fork = cluster.alone().expect("it is alone");
         for (side, result) in [(fork, PasskeyResult::Expired), (cluster, PasskeyResult::Password)] {
-            let first = side.first_question(Asker::Client(PORTAL)).expect("random bytes");
+            let first = side.api().first_question(Asker::Client(PORTAL)).expect("random bytes");
             let first = first.expect("passkeys work");
             let answer = sign(&first.asked.challenge, PAGE, SYNCED, 0);
             let signed = EarlySignature { question: first.name, answer };

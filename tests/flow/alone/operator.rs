@@ -175,7 +175,7 @@ fn both_sides_say_that_a_site_is_alone_and_the_record_has_what_it_did() {
             assert_eq!(gauge(node, "watchword_site_alone").await, Some(1));
             let is_ready = node.perform_on_host(api::ShowStatus {}).await.done().ready;
             assert_eq!(is_ready, state != LeaseState::ProbablyAlone, "{state}");
-            let is_healthy = node.run(async |node| node.logins.serves()).await;
+            let is_healthy = node.run(async |node| node.logins.decider.serves()).await;
             assert_eq!(is_healthy, is_ready, "a balancer's check, {state}");
         }
         let mails = server.mails();

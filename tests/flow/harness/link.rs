@@ -68,7 +68,7 @@ impl Scene {
 
     /// What this node does as a deputy.
     pub(crate) fn deputy_status(&self) -> DeputyStatus {
-        self.handles().logins.deputy_status()
+        self.handles().logins.deputy.deputy_status()
     }
 
     /// The disk of this node's journal.

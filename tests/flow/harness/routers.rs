@@ -81,7 +81,7 @@ impl Routers {
             Front::Pages(Pages::Portal) => portal(nodes()),
             Front::Pages(Pages::PortalInDmz) => portal(NodeApi::new(self.api())),
             Front::Sso => Router::new()
-                .nest_service(SSO_PATH, watchword_front_sso::router(logins, nodes()))
+                .nest_service(SSO_PATH, watchword_front_sso::router(logins.web.clone(), nodes()))
                 .nest_service(PORTAL_PATH, portal(nodes())),
             Front::Scim => {
                 let front = scim::router(self.api());

@@ -414,14 +414,14 @@ async fn software(host: Rc<Host>, ports: DisconnectPorts) -> turmoil::Result {
             }
         };
         let stop = CancellationToken::new();
-        let concluding = logins.clone().conclude_unanswered(stop.clone());
+        let concluding = logins.prompts.clone().conclude_unanswered(stop.clone());
         tokio::join!(
             concluding,
-            logins.clone().record_incomplete(stop.clone()),
+            logins.observations.clone().record_incomplete(stop.clone()),
             join_all(TASKS.map(|task| admin.clone().run(task))),
-            logins.gateways.clone().run(stop.clone()),
+            logins.observations.gateways.clone().run(stop.clone()),
             admin.disconnector().with_exchange(ports.exchange(one.number)).run(stop.clone()),
-            logins.process_sms_reports(stop)
+            logins.prompts.clone().process_sms_reports(stop)
         );
     });
     host::software(host).await

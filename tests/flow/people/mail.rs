@@ -165,7 +165,8 @@ fn a_reminder_goes_out_once_with_the_same_link_whoever_leads() {
 /// Offers a code to the nodes as an app does: without a password.
 async fn activate(at: &Scene, code: String) -> Result<(), AppError> {
     let key = [&[4][..], &[7; 64]].concat();
-    at.run(async move |node| node.logins.activate_app(&code, &key, "phone").await.map(drop)).await
+    at.run(async move |node| node.logins.prompts.activate_app(&code, &key, "phone").await.map(drop))
+        .await
 }
 
 /// Whether the code and the password open the portal for Jo.

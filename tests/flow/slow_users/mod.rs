@@ -116,7 +116,7 @@ fn every_front_and_method_keeps_the_deadline_that_the_user_was_shown() {
         at.wait(Duration::from_secs(5)).await;
         let open = at.run(async |node| node.logins.look(|state| state.open_challenges().len()));
         assert_eq!(open.await, 0, "open challenges");
-        assert_eq!(at.run(async |node| node.logins.waiting()).await, 0, "waiting requests");
+        assert_eq!(at.run(async |node| node.logins.prompts.waiting()).await, 0, "waiting requests");
         // The first EAP handshake starts the task that expires all of them.
         assert_eq!(lasting_tasks(at).await, tasks_before + 1, "tasks");
     });

@@ -140,7 +140,11 @@ impl Run<'_> {
 
     /// What the node on `host` does as a deputy. `None` while it is down.
     fn status(&self, host: usize) -> Option<DeputyStatus> {
-        self.driver.hosts[host].running.borrow().as_ref().map(|node| node.logins.deputy_status())
+        self.driver.hosts[host]
+            .running
+            .borrow()
+            .as_ref()
+            .map(|node| node.logins.deputy.deputy_status())
     }
 
     fn is_alone(&self, host: usize) -> bool {

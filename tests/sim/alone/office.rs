@@ -222,7 +222,7 @@ impl Office {
     }
 
     fn alone_period(&self, host: usize) -> Option<AlonePeriod> {
-        self.hosts[host].running.borrow().as_ref()?.logins.deputy_status().alone
+        self.hosts[host].running.borrow().as_ref()?.logins.deputy.deputy_status().alone
     }
 
     async fn approve_everywhere(&self, person: usize) -> anyhow::Result<()> {

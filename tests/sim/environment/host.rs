@@ -432,13 +432,13 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
 
     spawn_local(follow_data_keys(cluster.clone(), keys.clone()));
     let exchanges = Arc::new(RadiusHandler::new(logins.clone(), keys, &RadiusConfig::default()));
-    let (radius, deputy) = (exchanges.clone(), logins.clone());
+    let (radius, node) = (exchanges.clone(), logins.clone());
     let admin = handles.admin.clone();
     let routes = cluster.with_management(Routes::default(), move |caller, request| {
-        let (admin, radius, deputy) = (admin.clone(), radius.clone(), deputy.clone());
+        let (admin, radius, node) = (admin.clone(), radius.clone(), node.clone());
         async move {
             match PeerRequest::read(&request) {
-                PeerRequest::Note(question) => deputy.answer_note(question).await,
+                PeerRequest::Note(question) => node.deputy.answer_note(question).await,
                 PeerRequest::EapRound(round) => radius.answer_forwarded(round).await,
                 PeerRequest::Management(task) => admin.serve_peer(caller, task).await,
             }
@@ -447,7 +447,7 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
     spawn_local(logins.clone().serve_as_deputy(host.journal.clone(), CancellationToken::new()));
     serve_peers(cluster.clone(), routes).await?;
     let applications = SimulatedListener(TcpListener::bind(("0.0.0.0", LDAP)).await?);
-    let front = LdapFront::new(logins, None, LDAP_CONNECTIONS_MAX);
+    let front = LdapFront::new(logins.binds(), None, LDAP_CONNECTIONS_MAX);
     spawn_local(front.serve(
         applications,
         Port::Plain,

@@ -72,7 +72,7 @@ impl Phone {
             })
             .await?;
         let public_key = key.public_key().as_ref();
-        let app = node.logins.activate_app(&invitation.code, public_key, "phone").await?;
+        let app = node.logins.prompts.activate_app(&invitation.code, public_key, "phone").await?;
         Ok(Self { app, key })
     }
 
@@ -97,7 +97,7 @@ impl Phone {
     ) -> Result<(), AppError> {
         let (device, time) = (self.app.device, clock::now());
         let signature = self.sign(&subscription_text(device, time, subscription));
-        node.logins.wake_app(device, time, subscription, &signature).await
+        node.logins.prompts.wake_app(device, time, subscription, &signature).await
     }
 
     /// Hands over the key of the passcodes that the app shows.
@@ -107,7 +107,7 @@ impl Phone {
     pub async fn give_key(&self, node: &Handles, key: &[u8]) -> Result<(), AppError> {
         let (device, time) = (self.app.device, clock::now());
         let signature = self.sign(&app_key_text(device, time, key));
-        node.logins.take_app_key(device, time, key, &signature).await
+        node.logins.prompts.take_app_key(device, time, key, &signature).await
     }
 
     /// Asks whose it is by now.
@@ -116,7 +116,10 @@ impl Phone {
     /// When the node does not know it any more.
     pub async fn account(&self, node: &Handles) -> Result<EnrolledApp, AppError> {
         let (device, time) = (self.app.device, clock::now());
-        node.logins.app_account(device, time, &self.sign(&question_text(device, time))).await
+        node.logins
+            .prompts
+            .app_account(device, time, &self.sign(&question_text(device, time)))
+            .await
     }
 
     /// Takes the account off the phone. `signed` is what the signature says about `even_if_last`.
@@ -131,7 +134,7 @@ impl Phone {
     ) -> Result<(), AppError> {
         let (device, time) = (self.app.device, clock::now());
         let signature = self.sign(&removal_text(device, time, signed));
-        node.logins.remove_app(device, time, even_if_last, &signature).await
+        node.logins.prompts.remove_app(device, time, even_if_last, &signature).await
     }
 
     fn sign(&self, text: &str) -> Vec<u8> {
@@ -149,7 +152,7 @@ impl Phone {
         let asked = host.run(async move |node| {
             let (device, time) = (self.app.device, clock::now());
             let signature = self.sign(&question_text(device, time));
-            node.logins.approval_requests(device, time, &signature, at_most).await
+            node.logins.prompts.approval_requests(device, time, &signature, at_most).await
         });
         timeout(at_most + patience(TIMEOUT), asked)
             .await
@@ -173,7 +176,7 @@ impl Phone {
             let signature = self.sign(&answer_text(device, about, word, number, &question.text));
             let pin = pin.map(|pin| pin.into_bytes().into());
             let answered =
-                node.logins.answer_login(device, challenge, word, number, pin, &signature);
+                node.logins.prompts.answer_login(device, challenge, word, number, pin, &signature);
             answered.await
         });
         timeout(patience(TIMEOUT), answered).await.ok().flatten()
@@ -195,7 +198,7 @@ pub async fn hear(
         let fields = [("Digits".to_owned(), keys.to_owned())];
         let signature = signature(&path, &fields);
         let news = ProviderCallback { path: &path, fields: &fields, signature: &signature };
-        node.logins.next_twiml(challenge, device, turn, &news).await
+        node.logins.prompts.next_twiml(challenge, device, turn, &news).await
     });
     timeout(patience(TIMEOUT), said).await.ok().flatten()?.ok()
 }
@@ -211,7 +214,7 @@ pub async fn tell_of_call(
         let fields = [("CallStatus".to_owned(), status.to_owned())];
         let signature = signature(&path, &fields);
         let news = ProviderCallback { path: &path, fields: &fields, signature: &signature };
-        node.logins.end_call(challenge, device, &news).await
+        node.logins.prompts.end_call(challenge, device, &news).await
     });
     timeout(patience(TIMEOUT), told).await.ok().flatten()
 }
@@ -232,7 +235,7 @@ pub async fn tell_of_text(
         let path = "/MultiFactorAuthMobile/v1/text";
         let signature = signature(path, &fields);
         let news = ProviderCallback { path, fields: &fields, signature: &signature };
-        node.logins.process_sms_callback(&news).await
+        node.logins.prompts.process_sms_callback(&news).await
     });
     timeout(patience(TIMEOUT), told).await.ok().flatten()
 }

@@ -14,7 +14,7 @@ use watchword_core::id::{ClusterId, DeviceId};
 use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 
-use super::{Deputy, RENEWAL, TICK, has_given_up};
+use super::{DeputyTask, RENEWAL, TICK, has_given_up};
 use crate::Logins;
 use crate::alone::AlonePeriod;
 use crate::alone::contact::Contact;
@@ -28,7 +28,7 @@ struct Entitlement {
     resumed: Option<Resumed>,
 }
 
-impl Deputy {
+impl DeputyTask {
     /// On which terms this process may decide alone by `state`, or why it may not.
     fn entitlement(&self, state: &State, record: &LeaseRecord) -> Result<Entitlement, String> {
         let lease = state.leases().of(self.cluster.node_id());
@@ -56,7 +56,7 @@ impl Deputy {
         let (by_terms, resumed) = match own {
             Some((at, _)) => (length.saturating_sub(at.elapsed()), None),
             None => {
-                let resumed = self.logins.resume_lease(state, lease, record, now)?;
+                let resumed = self.logins.deputy.resume_lease(state, lease, record, now)?;
                 (resumed.left, Some(resumed))
             }
         };
@@ -137,7 +137,7 @@ impl Deputy {
             };
             let works = obstacle.is_none();
             writer.set_obstacle(obstacle.clone());
-            self.logins.report(obstacle);
+            self.logins.deputy.report(obstacle);
             self.show_waiting_logins();
             let group = tokio::select! {
                 biased;
@@ -177,10 +177,10 @@ struct ShownFork {
 
 impl ShownFork {
     fn new(logins: &Logins, writer: &ForkWriter, period: AlonePeriod) -> Self {
-        let alone = logins.deciding_by(logins.cluster.on(writer.fork()));
+        let alone = logins.on_fork(writer.fork());
         let stop_expiry = CancellationToken::new();
-        tokio::spawn(alone.clone().conclude_unanswered(stop_expiry.clone()));
-        logins.deputy.fork.send_replace(Some(alone));
+        tokio::spawn(alone.prompts.clone().conclude_unanswered(stop_expiry.clone()));
+        logins.show_fork(Some(alone));
         logins.deputy.status().alone = Some(period);
         tracing::warn!(
             until = clock::rfc3339(period.until),
@@ -192,7 +192,7 @@ impl ShownFork {
 
 impl Drop for ShownFork {
     fn drop(&mut self) {
-        self.logins.deputy.fork.send_replace(None);
+        self.logins.show_fork(None);
         self.logins.deputy.status().alone = None;
         self.stop_expiry.cancel();
         tracing::info!("no longer deciding logins alone");

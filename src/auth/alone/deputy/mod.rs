@@ -23,7 +23,7 @@ use super::JournalStorage;
 use super::contact::{self, Contact};
 use super::journal::Journal;
 use super::lease_file::{LeaseFile, LeaseRecord};
-use crate::Logins;
+use crate::{Deputy, Logins};
 
 /// Pause between two looks at the lease.
 const TICK: Duration = Duration::from_secs(1);
@@ -50,7 +50,7 @@ enum Setback {
     Work(#[from] io::Error),
 }
 
-struct Deputy {
+struct DeputyTask {
     logins: Logins,
     cluster: Cluster,
     /// The number of this process in the lease.
@@ -67,48 +67,52 @@ impl Logins {
     pub async fn serve_as_deputy(self, storage: Arc<dyn JournalStorage>, stop: CancellationToken) {
         self.deputy.started.get_or_init(tokio::time::Instant::now);
         while stop.run_until_cancelled(sleep(TICK)).await.is_some() {
-            let Some(lease) = self.look(|state| state.leases().of(self.node()).cloned()) else {
+            let Some(lease) =
+                self.decider.look(|state| state.leases().of(self.decider.node()).cloned())
+            else {
                 continue;
             };
-            match Deputy::start(&self, storage.clone(), &lease).await {
+            match DeputyTask::start(&self, storage.clone(), &lease).await {
                 Ok(mut deputy) => {
                     let (sender, contact) = watch::channel(Contact::default());
                     tokio::select! {
                         biased;
                         () = deputy.serve(contact, &stop) => {}
-                        never = contact::watch(self.cluster.replica(), sender) => match never {},
+                        never = contact::watch(self.decider.replica(), sender) => match never {},
                     }
                 }
-                Err(error) => {
-                    self.report(Some(format!("the node cannot open its offline journal: {error}")))
-                }
+                Err(error) => self
+                    .deputy
+                    .report(Some(format!("the node cannot open its offline journal: {error}"))),
             }
         }
     }
+}
 
+impl Deputy {
     /// Shows why the deputy is silent, and logs each new reason.
     fn report(&self, obstacle: Option<String>) {
-        let earlier = std::mem::replace(&mut self.deputy.status().obstacle, obstacle.clone());
+        let earlier = std::mem::replace(&mut self.status().obstacle, obstacle.clone());
         if let Some(reason) = obstacle.filter(|reason| Some(reason) != earlier.as_ref()) {
             tracing::warn!(reason, "this deputy cannot decide logins alone");
         }
     }
 }
 
-impl Deputy {
+impl DeputyTask {
     async fn start(
         logins: &Logins,
         storage: Arc<dyn JournalStorage>,
         lease: &Lease,
     ) -> io::Result<Self> {
         let holder = u64::from_le_bytes(random::bytes().map_err(io::Error::other)?);
-        let owner = (logins.look(|state| state.nodes().cluster()), logins.node());
+        let owner = (logins.look(|state| state.nodes().cluster()), logins.decider.node());
         let journal = Journal::open(storage.clone(), owner).await?;
         logins.deputy.lease_file.open(storage, owner, holder, lease).await?;
         logins.deputy.notes.open(holder, journal.steps());
         Ok(Self {
             logins: logins.clone(),
-            cluster: logins.cluster.replica().clone(),
+            cluster: logins.decider.replica().clone(),
             holder,
             journal,
             renewed: None,
@@ -120,14 +124,14 @@ impl Deputy {
     async fn serve(&mut self, mut contact: watch::Receiver<Contact>, stop: &CancellationToken) {
         while !stop.is_cancelled() {
             if self.lease().is_none() {
-                return self.logins.report(None);
+                return self.logins.deputy.report(None);
             }
             let is_cut_off = self.is_cut_off(*contact.borrow_and_update());
             let obstacle = match is_cut_off {
                 true => self.go_alone(&mut contact, stop).await.err(),
                 false => None,
             };
-            self.logins.report(obstacle);
+            self.logins.deputy.report(obstacle);
             let upkeep = async {
                 if let Err(error) = self.upkeep().await {
                     tracing::debug!(error = chain(&error), "the deputy tries again");

@@ -7,10 +7,10 @@ use watchword_core::alone::Lease;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
-use crate::Logins;
+use crate::Deputy;
 use crate::alone::lease_file::{LeaseRecord, Resumed};
 
-impl Logins {
+impl Deputy {
     /// The terms on which this process resumes `lease`, or why it does not.
     pub(super) fn resume_lease(
         &self,
@@ -19,7 +19,7 @@ impl Logins {
         record: &LeaseRecord,
         now: Timestamp,
     ) -> Result<Resumed, String> {
-        let uptime = self.deputy.started.get().map_or(Duration::ZERO, |started| started.elapsed());
+        let uptime = self.started.get().map_or(Duration::ZERO, |started| started.elapsed());
         let started = Timestamp(now.0.saturating_sub(clock::in_ms(uptime)));
         let tolerance_ms = state.settings().clock_error_seconds_max() * 1_000;
         record.resume(lease, started, now, tolerance_ms).map_err(|doubt| {
@@ -39,11 +39,11 @@ impl Logins {
         let Some(obstacle) = self.deputy_status().obstacle else {
             return Err("this node is not waiting for a confirmation".to_owned());
         };
-        let replica = self.cluster.replica();
+        let replica = self.decider.replica();
         let state = replica.state();
-        let file = &self.deputy.lease_file;
+        let file = &self.lease_file;
         let (Some(lease), Ok(now), Ok(record)) =
-            (state.leases().of(self.node()), replica.offline_time(), file.record().await)
+            (state.leases().of(self.decider.node()), replica.offline_time(), file.record().await)
         else {
             return Err(obstacle);
         };

@@ -16,7 +16,7 @@ use super::question::Standing;
 use crate::api_login::ApiLogin;
 use crate::reply::ticket::Ticket;
 use crate::request::login_context::LoginContext;
-use crate::{Error, Logins};
+use crate::{ApiSignIns, Error};
 
 /// What a client requires of a user who has no method that it takes.
 #[derive(Clone)]
@@ -74,7 +74,7 @@ impl LoginContext<'_> {
     }
 }
 
-impl Logins {
+impl ApiSignIns<'_> {
     /// The user whose password `ticket` shows, if the sign-in `login` can still go on.
     pub fn ticket_holder(&self, login: &ApiLogin, ticket: Ticket) -> Option<UserId> {
         let standing = self.standing(login, ticket)?;
@@ -96,20 +96,21 @@ impl Logins {
             return Ok(page);
         };
         page.setback = Some(unmet.reason);
-        let may_enrol = self.cluster.look(|state| {
+        let may_enrol = self.decider.look(|state| {
             state.user(ticket.user).is_some_and(|user| state.settings().is_portal_open(user))
         });
         page.unmet = may_enrol.then(|| unmet.clone());
         let is_elsewhere = asker != Asker::Client(PORTAL);
         if may_enrol
             && is_elsewhere
-            && self.cluster.look(|state| counts_at_portal(state, asker, ticket))
+            && self.decider.look(|state| counts_at_portal(state, asker, ticket))
         {
             // With an id of its own, the application's ticket outlasts the sign-in at the portal.
             let id = self.keys.short_digest("ticket for the portal", &[&ticket.life.id.0]);
             let life =
                 ChallengeRef { id: ChallengeId(id.map_err(Error::Challenge)?), ..ticket.life };
-            let sealed = self.seal_ticket(Asker::Client(PORTAL), &Ticket { life, ..ticket })?;
+            let sealed =
+                self.tickets.seal_ticket(Asker::Client(PORTAL), &Ticket { life, ..ticket })?;
             page.portal_ticket = Some(sealed);
         }
         Ok(page)

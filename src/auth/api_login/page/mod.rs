@@ -25,12 +25,14 @@ use watchword_core::login::attempt::{Acceptance, Reason, Verdict};
 use watchword_core::time::Timestamp;
 use watchword_core::user::Method;
 
+use crate::api_login::login_handle::LoginHandle;
 pub use crate::api_login::page::enrolment::Requirement;
 use crate::api_login::page::question::Standing;
 pub use crate::api_login::page::way::Way;
 use crate::api_login::{ApiLogin, LoginInput, LoginStatus, UserAction, UserAnswer};
-use crate::reply::ticket::Ticket;
-use crate::{Error, Logins, Request};
+use crate::reply::challenge::{Expected, PendingLogin};
+use crate::reply::ticket::{Ticket, ticket_id};
+use crate::{ApiSignIns, Error, Request};
 
 /// A step that a browser takes.
 pub struct PageRequest {
@@ -118,7 +120,7 @@ impl PageStatus {
 const TIME_IS_UP: LoginStatus =
     LoginStatus::Refused { reason: Reason::ChallengeExpired, attempt: PageStatus::NO_ATTEMPT };
 
-impl Logins {
+impl ApiSignIns<'_> {
     /// Takes a step of a sign-in at a page, or of showing the second factor again there.
     ///
     /// # Errors
@@ -134,7 +136,7 @@ impl Logins {
             None => self.step_without_ticket(login, step).await?,
         };
         if let LoginStatus::Accepted { by, attempt } = page.status
-            && let Some(user) = self.cluster.look(|state| state.attempts().get(attempt)?.user)
+            && let Some(user) = self.decider.look(|state| state.attempts().get(attempt)?.user)
         {
             page.last_way = self.last_way(user, by)?;
             page.way = (by == Acceptance::AccessPass).then_some(Way::Pass);
@@ -249,7 +251,7 @@ impl Logins {
         // The phone may have answered at another node a moment ago. While no fresh state can be read,
         // the page shows the question, and goes on waiting.
         let waits = matches!(&known, Some(LoginStatus::Open(open)) if !open.action.is_typed());
-        if is_look && waits && self.catch_up().await.is_ok() {
+        if is_look && waits && self.decider.catch_up().await.is_ok() {
             return self.question_status(login, question).await;
         }
         Ok(known)
@@ -356,7 +358,7 @@ impl Logins {
     /// Whether `status` is from so long ago that it opens no session, or tells nothing about now.
     fn is_outdated(&self, status: &LoginStatus) -> bool {
         match *status {
-            LoginStatus::Accepted { attempt, .. } => self.cluster.look(|state| {
+            LoginStatus::Accepted { attempt, .. } => self.decider.look(|state| {
                 let time = state.attempts().get(attempt).map(|attempt| attempt.time);
                 time.is_none_or(|time| clock::now().ms_since(time) >= DECISION_MS)
             }),
@@ -367,9 +369,32 @@ impl Logins {
 
     /// Why `request` has not reached its user, if so.
     fn unreached_in(&self, request: RequestId) -> Option<Reason> {
-        match self.cluster.look(|state| Some(state.attempts().of_request(request)?.1.verdict))? {
+        match self.decider.look(|state| Some(state.attempts().of_request(request)?.1.verdict))? {
             Verdict::Refused(reason) if reason.is_unreached() => Some(reason),
             Verdict::Refused(_) | Verdict::Accepted(_) => None,
         }
+    }
+
+    /// The ticket, if the examination of `login` has stopped for one.
+    pub(crate) fn ticket_in(
+        &self,
+        login: &ApiLogin,
+        status: &LoginStatus,
+    ) -> Result<Option<Ticket>, Error> {
+        let LoginStatus::Open(open) = status else { return Ok(None) };
+        let Some(LoginHandle::Token { token, .. }) = LoginHandle::parse(&open.name) else {
+            return Ok(None);
+        };
+        let id = ticket_id(self.keys, login.id)?;
+        Ok(match self.pending(login.asker, &token) {
+            Some(PendingLogin {
+                cluster,
+                user,
+                challenge: life,
+                expected: Expected::Factor { first, .. },
+                ..
+            }) if life.id == id => Some(Ticket { cluster, user, first, life }),
+            _ => None,
+        })
     }
 }

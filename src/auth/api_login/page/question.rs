@@ -17,7 +17,7 @@ use crate::reply::challenge::{Expected, PendingLogin, PromptKind, new_challenge}
 use crate::reply::prompt::passcode_prompt;
 use crate::reply::ticket::Ticket;
 use crate::request::login_context::UserLookup;
-use crate::{Credential, Error, Logins, Request};
+use crate::{ApiSignIns, Credential, Error, Request};
 
 /// What this node's state says about the holder of a ticket. It may be old, so `apply` checks each
 /// answer.
@@ -45,18 +45,18 @@ impl Standing {
     }
 }
 
-impl Logins {
+impl ApiSignIns<'_> {
     /// `None`: the user or the client is gone.
     pub(super) fn standing(&self, login: &ApiLogin, ticket: Ticket) -> Option<Standing> {
         let Ticket { user, first, life, .. } = ticket;
-        let username = self.cluster.look(|state| state.user(user).map(|_| state.own_name(user)))?;
+        let username = self.decider.look(|state| state.user(user).map(|_| state.own_name(user)))?;
         let login = ApiLogin { username, ..login.clone() };
         let ways = self.ways(login.asker, user);
         // The step itself may be decided already. No request has this id.
         let look = ApiLogin { id: RequestId([0; 16]), ..login.clone() };
-        let request = self.api_request(&look, Credential::Nothing, None)?;
+        let request = look.request(self.decider, Credential::Nothing, None)?;
         request.observed().entrance = Entrance::Session;
-        self.cluster.look(|state| {
+        self.decider.look(|state| {
             let UserLookup::User(context) = UserLookup::in_state(state, &request, clock::now())
             else {
                 return None;
@@ -101,7 +101,8 @@ impl Logins {
             return Ok((Some(Way::Pass), false));
         }
         let last = self.read_last_way(standing.ticket.user, last_way.unwrap_or_default())?;
-        let has_site = self.cluster.look(|state| self.passkey_site(state.settings()).is_some());
+        let has_site =
+            self.decider.look(|state| self.factors.passkey_site(state.settings()).is_some());
         let mut methods = last.iter().chain(&standing.order).copied();
         let first = methods.find(|method| {
             standing.offers(Way::Method(*method)) && (has_site || *method != Method::Passkey)
@@ -153,12 +154,12 @@ impl Logins {
         if self.find_login(login.asker, login.id).await?.is_some() {
             return Ok(());
         }
-        let open = self.open_challenge(challenge);
+        let open = self.decider.open_challenge(challenge);
         if open.is_none_or(|open| open.unanswered.user != Some(standing.ticket.user)) {
             return Ok(());
         }
         let answer = ChallengeReport::Left;
-        self.propose(AnswerChallenge { challenge, answer, sms: None }.into()).await?;
+        self.decider.propose(AnswerChallenge { challenge, answer, sms: None }.into()).await?;
         Ok(())
     }
 
@@ -169,7 +170,7 @@ impl Logins {
         way: Way,
     ) -> Result<LoginStatus, Error> {
         let Standing { login, ticket: Ticket { cluster, user, first, .. }, .. } = standing;
-        let (for_ms, prompt) = self.cluster.look(|state| {
+        let (for_ms, prompt) = self.decider.look(|state| {
             let for_ms = match way {
                 Way::Method(Method::Passkey) => state.settings().passkey_seconds() * 1000,
                 // The sheet, or the token, may lie in another room.
@@ -180,8 +181,9 @@ impl Logins {
         let challenge = new_challenge(clock::now().plus_ms(for_ms)).map_err(Error::Challenge)?;
         let expected = Expected::Factor { first: *first, prompted: PromptKind::Passcode };
         let pending = PendingLogin::new(*cluster, *user, challenge, expected);
-        let request = self.api_request(login, Credential::Nothing, None);
-        let asked = self.issue_challenge(&request.ok_or(Error::ClientChanged)?, pending, prompt)?;
+        let request = login.request(self.decider, Credential::Nothing, None);
+        let asked =
+            self.replies.issue_challenge(&request.ok_or(Error::ClientChanged)?, pending, prompt)?;
         self.challenge_status(login.asker, &login.username, asked)
     }
 
@@ -217,7 +219,7 @@ impl Logins {
     ) -> Result<LoginStatus, Error> {
         let Standing { login, ticket, .. } = standing;
         let typed = Credential::Typed(Zeroizing::new(typed.as_bytes().to_vec()));
-        let mut request = self.api_request(login, typed, None).ok_or(Error::ClientChanged)?;
+        let mut request = login.request(self.decider, typed, None).ok_or(Error::ClientChanged)?;
         request.first_shown = Some(ticket.first());
         let outcome = self.authenticate_once(request).await;
         match self.status_after(login, outcome).await {

@@ -5,7 +5,7 @@ use watchword_core::id::UserId;
 use watchword_core::login::attempt::Acceptance;
 use watchword_core::user::Method;
 
-use crate::{Error, Logins};
+use crate::{ApiSignIns, Error};
 
 /// A way to show the second factor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,7 +39,7 @@ impl Way {
         Method::ALL.map(Self::Method).into_iter().chain(others).find(|way| way.name() == name)
     }
 
-    /// Its name, as [`Logins::ways`] has it.
+    /// Its name, as [`ApiSignIns::ways`] has it.
     pub fn name(self) -> &'static str {
         match self {
             Self::Method(method) => method.name(),
@@ -60,7 +60,7 @@ impl Way {
     }
 }
 
-impl Logins {
+impl ApiSignIns<'_> {
     /// What a browser keeps, so that `user` is next asked as now. `None`: this was no way for every
     /// day.
     pub(super) fn last_way(&self, user: UserId, by: Acceptance) -> Result<Option<String>, Error> {
@@ -83,7 +83,7 @@ impl Logins {
 
     /// Differs for the next person at the same browser, and as soon as `user` has another default.
     fn mark_of_default(&self, user: UserId) -> Result<String, Error> {
-        let default = self.cluster.look(|state| state.user(user)?.method).map_or("", Method::name);
+        let default = self.decider.look(|state| state.user(user)?.method).map_or("", Method::name);
         let digest = self.keys.short_digest("last way", &[&user.0, default.as_bytes()]);
         Ok(HEXLOWER.encode(&digest.map_err(Error::Challenge)?))
     }

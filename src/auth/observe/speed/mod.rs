@@ -17,7 +17,7 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use crate::decider::recent_times::RecentTimes;
-use crate::{Logins, RECENT};
+use crate::{Observations, RECENT};
 use rehearsal::RehearsalError;
 
 /// How long the result of a rehearsal is kept. So reloading a page does not load the node.
@@ -47,17 +47,16 @@ pub struct NodeSpeed {
 /// The measurements of this node.
 #[derive(Default)]
 pub(crate) struct Speedometer {
-    pub(crate) commits: RecentTimes<()>,
     pub(crate) directories: RecentTimes<DirectoryId>,
     /// The last rehearsal, and when it ended. `None` inside: it has failed.
     rehearsed: Mutex<Option<(Duration, Option<NodeSpeed>)>>,
 }
 
-impl Logins {
+impl Observations {
     /// How fast this node is. Proposes nothing. Blocks, once a minute for about a tenth of a second.
     /// `None`: the rehearsal has failed, and the node's log says why.
     pub fn speed(&self) -> Option<NodeSpeed> {
-        let Speedometer { commits, directories, rehearsed } = &self.speedometer;
+        let Speedometer { directories, rehearsed } = &self.speedometer;
         let mut rehearsed = rehearsed.lock().unwrap_or_else(PoisonError::into_inner);
         if rehearsed.as_ref().is_none_or(|(ended, _)| *ended + KEPT <= clock::monotonic()) {
             let speed = self.rehearse().inspect_err(|error| {
@@ -66,7 +65,7 @@ impl Logins {
             *rehearsed = Some((clock::monotonic(), speed.ok()));
         }
         Some(NodeSpeed {
-            commit: commits.medians().pop().map(|((), time)| time),
+            commit: self.decider.usual_commit_time(),
             directories: directories.medians(),
             ..rehearsed.as_ref()?.1.clone()?
         })
@@ -85,7 +84,7 @@ impl Logins {
         Ok(NodeSpeed {
             measured_ms,
             cores: std::thread::available_parallelism().map_or(1, usize::from) as u64,
-            decision: rehearsal::decision(&self.keys, self.cluster.look(State::feature_level))?,
+            decision: rehearsal::decision(&self.keys, self.decider.look(State::feature_level))?,
             comparison: rehearsal::comparison(&self.passwords)?,
             ..NodeSpeed::default()
         })

@@ -154,7 +154,9 @@ async fn find_lookup_account(
             let found = caller.reach.directories.lookup_account(id, directory, name).await;
             found.map_err(|error| chain(&error))
         }
-        None => caller.logins.lookup_account(None, name).await.map_err(|error| chain(&error)),
+        None => {
+            caller.logins.binds().lookup_account(None, name).await.map_err(|error| chain(&error))
+        }
     };
     let found = found.map_err(|why| {
         AdminError::Conflict(format!("cannot look up service account {name}: {why}"))

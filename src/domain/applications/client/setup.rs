@@ -152,7 +152,7 @@ impl LdapSetup<'_> {
         for account in self.ldap.lookup_accounts.iter() {
             let LookupAccount::Entry { dn, object: known @ Some(_) } = account else { continue };
             // A silent directory has its own alert, and each further account would wait for it.
-            let Ok(found) = logins.lookup_account(Some(id), dn).await else { break };
+            let Ok(found) = logins.binds().lookup_account(Some(id), dn).await else { break };
             warnings.push(match found {
                 Some(LookupAccount::Entry { object, .. }) if object == *known => continue,
                 Some(LookupAccount::Entry { object: Some(_), .. }) => format!(

@@ -107,7 +107,7 @@ pub(super) async fn provide_signing_key(
 #[compiled_here]
 pub async fn provide_saml_key(caller: &Caller) {
     loop {
-        caller.logins.saml_key_requested().await;
+        caller.logins.web.saml_key_requested().await;
         if let Err(error) = add_missing_saml_key(caller).await {
             log_throttle::once_a_second("first SAML key", |suppressed| {
                 tracing::warn!(

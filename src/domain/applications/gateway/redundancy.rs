@@ -111,7 +111,7 @@ impl Handler<api::ShowStrandedGateways> for Gateways {
 
 /// What this node has seen since its start.
 pub fn latest_requests(logins: &Logins) -> Vec<LatestRequest> {
-    let all = logins.gateways.requests.all().into_iter();
+    let all = logins.observations.gateways.requests.all().into_iter();
     all.map(|(RadiusGateway { client, address }, time)| LatestRequest { client, address, time })
         .collect()
 }

@@ -114,7 +114,7 @@ impl Endpoint {
             "sid": logout.sid.to_string(),
             "events": {"http://schemas.openid.net/event/backchannel-logout": {}},
         });
-        let signer = logins.signer(KeyPurpose::Tokens);
+        let signer = logins.web.signer(KeyPurpose::Tokens);
         let signed = signer.and_then(|signer| signer.sign_token("logout+jwt", &claims));
         signed.map_err(|error| format!("cannot sign the logout token: {}", chain(&error)))
     }

@@ -218,7 +218,7 @@ impl Handler<api::TestPhone> for Providers {
         // Each costs something, and disturbs the user.
         if !device
             .and_then(|device| device.user)
-            .is_some_and(|user| caller.logins.admits_trial(user))
+            .is_some_and(|user| caller.logins.limits.admits_trial(user))
         {
             return Err(AdminError::Conflict(
                 "too many test calls or messages for this user; try again in an hour".to_owned(),

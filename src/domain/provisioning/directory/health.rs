@@ -47,7 +47,7 @@ pub(super) async fn check_directory(
 ) -> Result<Survey, AdminError> {
     let survey = caller.reach.directories.survey(id, directory).await.map_err(refusal)?;
     if survey.ready().next().is_some() {
-        caller.logins.recent_errors.clear_directory(&directory.name);
+        caller.logins.observations.recent_errors.clear_directory(&directory.name);
     }
     Ok(survey)
 }

@@ -220,7 +220,7 @@ impl Handler<api::TestDirectory> for Directories {
         };
         let said = caller.reach.directories.try_each(id, directory, &question).await?;
         if said.iter().any(|(_, answered)| answered.is_ok()) {
-            caller.logins.recent_errors.clear_directory(&directory.name);
+            caller.logins.observations.recent_errors.clear_directory(&directory.name);
         }
         let report = |(server, answered): (String, Result<Answer, _>)| match answered {
             Ok(answer) => DirectoryReport {

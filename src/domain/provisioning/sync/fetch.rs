@@ -28,7 +28,7 @@ impl Synchroniser {
     pub fn offer_fetching(self: &Arc<Self>) {
         // This owns the logins, which own the function.
         let sync = Arc::downgrade(self);
-        self.replica.logins.fetch_users_with(Arc::new(move |typed: SmolStr| {
+        self.replica.logins.verifier.fetch_users_with(Arc::new(move |typed: SmolStr| {
             let sync = sync.upgrade();
             async move {
                 if let Some(sync) = sync {

@@ -40,7 +40,7 @@ impl Handler<api::RequestConfirmation> for SignIns {
             browser: Default::default(),
             text: checked_text(&spec.text)?,
         };
-        let standing = caller.logins.begin_api_login(&event, LoginInput::default()).await?;
+        let standing = caller.logins.api().begin_api_login(&event, LoginInput::default()).await?;
         Ok(shown_event(caller, event.asker, &standing))
     }
 
@@ -85,7 +85,7 @@ impl Handler<api::CancelConfirmation> for SignIns {
     ) -> Result<ConfirmationView, AdminError> {
         let id = op.id.as_str();
         let asker = Asker::Event(program(caller)?);
-        known_event(caller, asker, caller.logins.cancel(asker, id).await?, id)
+        known_event(caller, asker, caller.logins.api().cancel(asker, id).await?, id)
     }
 }
 
@@ -97,10 +97,11 @@ pub(crate) async fn awaited(
     id: &str,
     timeout: Duration,
 ) -> Result<Option<LoginStatus>, AdminError> {
-    let standing = caller.side().login_status(asker, id, timeout);
+    let sign_ins = caller.side().api();
+    let standing = sign_ins.login_status(asker, id, timeout);
     Ok(match caller.stop.run_until_cancelled(standing).await {
         Some(standing) => standing?,
-        None => caller.side().login_status(asker, id, Duration::ZERO).await?,
+        None => caller.side().api().login_status(asker, id, Duration::ZERO).await?,
     })
 }
 

@@ -89,7 +89,7 @@ impl Handler<api::Authenticate> for SignIns {
             caller: caller.context.from.clone(),
             ..LoginInput::default()
         };
-        let standing = caller.side().begin_api_login(&login, typed).await?;
+        let standing = caller.side().api().begin_api_login(&login, typed).await?;
         Ok(program_view(caller, &standing))
     }
 
@@ -143,7 +143,7 @@ impl Handler<api::AnswerAuthentication> for SignIns {
         let (id, answer) = (op.id.as_str(), op.body);
         let asker = Asker::Client(program(caller)?);
         // Another key of the same program may have begun the login, and may cover more users.
-        if let Some(user) = caller.side().user_of(asker, id) {
+        if let Some(user) = caller.side().api().user_of(asker, id) {
             let covers = |state: &State| {
                 state.check_permission(
                     &caller.context.actor,
@@ -157,7 +157,7 @@ impl Handler<api::AnswerAuthentication> for SignIns {
         let (username, remote, browser, text) = Default::default();
         let login = ApiLogin { asker, id: request, username, remote, browser, text };
         let answer = UserAnswer::Typed(Zeroizing::new(answer.answer));
-        shown(caller, caller.side().answer_api_login(&login, id, answer).await?, id)
+        shown(caller, caller.side().api().answer_api_login(&login, id, answer).await?, id)
     }
 
     fn works_alone() -> bool {
@@ -187,7 +187,7 @@ impl Handler<api::CancelAuthentication> for SignIns {
     ) -> Result<LoginView, AdminError> {
         let id = op.id.as_str();
         let asker = Asker::Client(program(caller)?);
-        shown(caller, caller.side().cancel(asker, id).await?, id)
+        shown(caller, caller.side().api().cancel(asker, id).await?, id)
     }
 
     fn works_alone() -> bool {
@@ -223,10 +223,10 @@ pub(crate) async fn go_on(
     timeout: Duration,
 ) -> Result<Option<LoginStatus>, AdminError> {
     let Some(name) = name else {
-        return Ok(Some(caller.logins.begin_api_login(login, typed).await?));
+        return Ok(Some(caller.logins.api().begin_api_login(login, typed).await?));
     };
     match reply(typed.passcode, passkey) {
-        Some(answer) => Ok(caller.logins.answer_api_login(login, name, answer).await?),
+        Some(answer) => Ok(caller.logins.api().answer_api_login(login, name, answer).await?),
         None => awaited(caller, login.asker, name, timeout).await,
     }
 }
@@ -266,7 +266,7 @@ async fn decided_since(
     id: Option<&str>,
 ) -> Result<Option<LoginStatus>, AdminError> {
     let Some(id) = id else { return Ok(None) };
-    let status = caller.logins.login_status(asker, id, Duration::ZERO).await?;
+    let status = caller.logins.api().login_status(asker, id, Duration::ZERO).await?;
     Ok(status.filter(|status| {
         !matches!(
             status,

@@ -1,4 +1,4 @@
-//! Steps of the nodes' own pages: see [`watchword_auth::Logins::step_at_page`].
+//! Steps of the nodes' own pages: see [`watchword_auth::ApiSignIns::step_at_page`].
 
 use std::time::Duration;
 
@@ -56,7 +56,7 @@ pub(crate) async fn page_step(
     }
     let way = step.way.as_deref().and_then(Way::parse);
     let request = PageRequest { ticket, question, way, last_way: step.last_way, action };
-    Ok((login.id, caller.logins.step_at_page(login, request).await?))
+    Ok((login.id, caller.logins.api().step_at_page(login, request).await?))
 }
 
 /// Equal for all copies of a form, at any node. It does not depend on the question, because the

@@ -40,7 +40,7 @@ impl Handler<api::ShowChoices> for SignIns {
         let user = state.named(&username);
         let is_member = |user: &User| state.client(client).is_some_and(|it| it.is_open_to(user));
         let member = user.filter(|(_, user)| is_member(user));
-        let ways = member.map(|(id, _)| caller.logins.ways(Asker::Client(client), id));
+        let ways = member.map(|(id, _)| caller.logins.api().ways(Asker::Client(client), id));
         let (settings, farm) = (state.settings(), state.client(client).and_then(|it| it.adfs()));
         Ok(ChoicesView {
             ways: ways.into_iter().flatten().map(str::to_owned).collect(),

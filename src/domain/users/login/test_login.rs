@@ -131,9 +131,9 @@ async fn try_bind(
     let (trace, password) = (Trace::default(), Zeroizing::new(login.credential.into_bytes()));
     let mut request = BindRequest::new(client, revision, login.username, password);
     request.test = Some(trace.clone());
-    let user = caller.logins.user_of_bind(client, revision, &request.name).await?;
+    let user = caller.logins.binds().user_of_bind(client, revision, &request.name).await?;
     caller.note_test(NoteTest::SignIn { user, name: tested_name(&request.name) }).await?;
-    let (outcome, detail) = match caller.logins.bind(request).await? {
+    let (outcome, detail) = match caller.logins.binds().bind(request).await? {
         BindOutcome::Accepted { bound, .. } if bound.is_lookup_account() => {
             (TestOutcome::Accept, format!("bound as service account {}", bound.dn))
         }

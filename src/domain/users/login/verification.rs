@@ -40,7 +40,7 @@ impl Handler<api::VerifyCaller> for SignIns {
         let text = checked_text(&watchword_auth::help_desk_question(&asker))?;
         let event = ApiLogin { text, ..verification(caller, &state, Asker::Event(CONSOLE), user)? };
         check_no_other_desk(caller, &state, user, event.id)?;
-        let status = caller.logins.begin_api_login(&event, LoginInput::default()).await?;
+        let status = caller.logins.api().begin_api_login(&event, LoginInput::default()).await?;
         let note = note(&state, user, event.asker, &status);
         // Until the upgrade is finished, only the record of logins has it.
         if state.check_level(&note).is_ok() {
@@ -99,15 +99,17 @@ impl Handler<api::VerifyByMethod> for SignIns {
         let status = match &spec.id {
             None => {
                 let input = LoginInput { passcode: Some(typed), ..LoginInput::default() };
-                caller.logins.begin_api_login(&login, input).await?
+                caller.logins.api().begin_api_login(&login, input).await?
             }
             Some(id) if verifier(caller, &state, id, user) == Some(Asker::HelpDesk) => {
                 // The question may also be one for a new PIN, which only its user may answer.
-                let asked = caller.logins.login_status(login.asker, id, Duration::ZERO).await?;
+                let asked =
+                    caller.logins.api().login_status(login.asker, id, Duration::ZERO).await?;
                 if matches!(asked, Some(LoginStatus::Open(it)) if it.action == UserAction::NewPin) {
                     return Err(unknown(id));
                 }
-                let answered = caller.logins.answer_api_login(&login, id, UserAnswer::Typed(typed));
+                let sign_ins = caller.logins.api();
+                let answered = sign_ins.answer_api_login(&login, id, UserAnswer::Typed(typed));
                 answered.await?.ok_or_else(|| unknown(id))?
             }
             Some(id) => return Err(unknown(id)),
@@ -197,7 +199,7 @@ fn verifier(caller: &Caller, state: &State, id: &str, user: UserId) -> Option<As
             None => state.attempts().of_request(request).map(|(_, it)| (it.asker, it.user))?,
         },
         // It waits for a passcode.
-        Err(_) => (Asker::HelpDesk, caller.logins.user_of(Asker::HelpDesk, id)),
+        Err(_) => (Asker::HelpDesk, caller.logins.api().user_of(Asker::HelpDesk, id)),
     };
     (is_verification(asker) && asked == Some(user)).then_some(asker)
 }

@@ -103,7 +103,7 @@ impl Handler<api::ShowAccount> for SelfService {
         let suggests = settings.suggestions(record).into_iter().filter(|one| offers.contains(one));
         let questions = settings.portal_questions(settings.language_of(record));
         let may_change = state.may_change_methods(user, session);
-        let ways = caller.logins.ways(Asker::StepUp(client), user);
+        let ways = caller.logins.api().ways(Asker::StepUp(client), user);
         Ok(AccountView {
             username: state.own_name(user).to_string(),
             full_name: record.profile.full_name.to_string(),
@@ -161,10 +161,10 @@ impl Handler<api::EditAccount> for SelfService {
                         .with_code(api::ProblemCode::PinNotDigits)
                 };
                 let pin = Zeroizing::new(digits(&typed).ok_or_else(malformed)?);
-                if let Err(unfit) = caller.logins.try_pin(user, &pin).await? {
+                if let Err(unfit) = caller.logins.factors.try_pin(user, &pin).await? {
                     return Err(AdminError::from(unfit).in_field("pin"));
                 }
-                let new = caller.logins.hashed_pin(user, &pin, false).await?;
+                let new = caller.logins.factors.hashed_pin(user, &pin, false).await?;
                 Some(UserChange { pin: Some(Some(new)), ..UserChange::default() })
             }
             None => None,
@@ -217,7 +217,7 @@ impl Handler<api::StepUp> for SelfService {
             }
             let (question, passkey) = (shown.login, shown.passkey);
             let input = PageInput { step, question, typed, passkey, begins, timeout };
-            let ticket = caller.logins.ticket_of_session(user, id);
+            let ticket = caller.logins.tickets.ticket_of_session(user, id);
             let (_, page) = page_step(caller, &login, Some(ticket), input).await?;
             if let LoginStatus::Accepted { attempt, .. } = page.status {
                 caller.replica.propose_alone(StepUp { session, attempt }.into()).await?;
@@ -357,7 +357,7 @@ impl Handler<api::DisownLogin> for SelfService {
             .ok_or_else(|| AdminError::NotFound { what: "sign-in", name: number.to_string() })?;
         let reason = format!("login {number} to {} at {}", login.client, login.time).into();
         caller.propose(DisownLogin { user, session, reason }.into()).await?;
-        caller.logins.mail_fraud_report(&login.username, &login.application, &login.remote);
+        caller.logins.prompts.mail_fraud_report(&login.username, &login.application, &login.remote);
         Ok(())
     }
 }

@@ -119,25 +119,30 @@ impl Handler<api::AnswerEnrolment> for SelfService {
         let trial = trial(caller, id, user, &enrolment)?;
         let login = ApiLogin { id: RequestId(caller.draw()?), ..trial.clone() };
         let name = answer.login.clone().unwrap_or_else(|| latest_trial(caller, &trial, user));
-        let is_known = caller.logins.login_status(trial.asker, &name, wait_time(0)).await?;
+        let is_known = caller.logins.api().login_status(trial.asker, &name, wait_time(0)).await?;
         let is_phone = enrolment.method.as_ref().is_some_and(|(_, it)| it.phone().is_some());
         let passcode = answer.answer.map(Zeroizing::new);
         let standing = match reply(passcode.clone(), answer.passkey) {
             None => {
                 let is_open = matches!(is_known, Some(LoginStatus::Open(_)));
                 if is_phone && is_open && answer.login.is_some() {
-                    caller.logins.cancel(trial.asker, &latest_trial(caller, &trial, user)).await?;
+                    caller
+                        .logins
+                        .api()
+                        .cancel(trial.asker, &latest_trial(caller, &trial, user))
+                        .await?;
                 }
                 return enrolment_of(caller, id, 0, true).await;
             }
             Some(answer) if is_known.is_some() => {
-                caller.logins.answer_api_login(&login, &name, answer).await?
+                caller.logins.api().answer_api_login(&login, &name, answer).await?
             }
             // The SMS has expired, so nothing can be compared.
             Some(_) if is_phone => None,
             Some(_) => Some(
                 caller
                     .logins
+                    .api()
                     .begin_api_login(&login, LoginInput { passcode, ..LoginInput::default() })
                     .await?,
             ),
@@ -177,7 +182,7 @@ fn creation_challenge(caller: &Caller, holder: &SessionHolder) -> Result<String,
 }
 
 fn passkey_site(caller: &Caller, state: &State) -> Result<PasskeySite, AdminError> {
-    caller.logins.passkey_site(state.settings()).ok_or_else(|| {
+    caller.logins.factors.passkey_site(state.settings()).ok_or_else(|| {
         let reason = "passkeys require a public URL (app.url) with a hostname";
         AdminError::Conflict(reason.to_owned())
     })
@@ -349,7 +354,7 @@ async fn enrolment_of(
                 count_trial(caller, user)?;
             }
             end_trials(caller, user, trial.asker).await?;
-            caller.logins.begin_api_login(&trial, LoginInput::default()).await?
+            caller.logins.api().begin_api_login(&trial, LoginInput::default()).await?
         }
         None => return failed(caller, id, user, &enrolment),
     };
@@ -375,14 +380,14 @@ async fn end_trials(caller: &Caller, user: UserId, but: Asker) -> Result<(), Adm
     });
     for (asker, request) in open {
         if matches!(asker, Asker::Trial(_)) && asker != but {
-            caller.logins.cancel(asker, &request.to_string()).await?;
+            caller.logins.api().cancel(asker, &request.to_string()).await?;
         }
     }
     Ok(())
 }
 
 fn count_trial(caller: &Caller, user: UserId) -> Result<(), AdminError> {
-    caller.logins.admits_trial(user).then_some(()).ok_or(AdminError::TooManyEnrolments)
+    caller.logins.limits.admits_trial(user).then_some(()).ok_or(AdminError::TooManyEnrolments)
 }
 
 /// An enrolment whose last trial has failed. Whoever could not be asked learns why.

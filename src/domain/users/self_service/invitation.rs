@@ -22,9 +22,10 @@ impl Handler<api::RequestInvitation> for SelfService {
     async fn handle(&self, caller: &Caller, op: api::RequestInvitation) -> Result<(), AdminError> {
         let login = own_login(caller, Asker::Client(PORTAL), Default::default());
         let ended = || AdminError::NotFound { what: "sign-in", name: String::new() };
-        let ticket = caller.logins.open_ticket(login.asker, &op.body.ticket).ok_or_else(ended)?;
+        let ticket =
+            caller.logins.tickets.open_ticket(login.asker, &op.body.ticket).ok_or_else(ended)?;
         let state = caller.state().await?;
-        let user = caller.logins.ticket_holder(&login, ticket).ok_or_else(ended)?;
+        let user = caller.logins.api().ticket_holder(&login, ticket).ok_or_else(ended)?;
         if !can_email_invitation(&caller.keys, &state, user) {
             return Err(Refusal::NotOffered.into());
         }

@@ -65,7 +65,7 @@ pub(crate) fn ask_for_password(
         let reasons = [Reason::PasswordExpired, Reason::PasswordMustChange];
         reasons.map(Verdict::Refused).contains(&attempt.verdict).then_some(attempt.request)
     });
-    let shown = match expired.map(|id| caller.logins.password_prompt(&old.login, id)) {
+    let shown = match expired.map(|id| caller.logins.api().password_prompt(&old.login, id)) {
         None => shown,
         Some(Some(prompt)) => asking(&prompt, shown),
         // Only somebody who has just typed the right password learns this.
@@ -79,7 +79,7 @@ pub(crate) fn ask_for_password(
     let ticket = shown.progress.as_ref().and_then(|progress| progress.ticket.as_ref());
     let sealed = match &old.typed {
         Some(typed) => {
-            caller.logins.seal_expired_password(&old.login, ticket.unwrap_or(name), typed)?
+            caller.logins.api().seal_expired_password(&old.login, ticket.unwrap_or(name), typed)?
         }
         None => old.sealed,
     };
@@ -131,7 +131,8 @@ impl Handler<api::RenewPassword> for SelfService {
         let login = own_login(caller, Asker::Client(site.client), SmolStr::default());
         let Some(new) = password.map(Zeroizing::new) else {
             caller.cluster.catch_up().await?;
-            let prompt = caller.logins.password_prompt(&login, refused).ok_or_else(unknown)?;
+            let prompt =
+                caller.logins.api().password_prompt(&login, refused).ok_or_else(unknown)?;
             let PasswordPrompt { username, is_reset, length_min, .. } = prompt;
             let asks = PasswordRequest { username: username.to_string(), is_reset, length_min };
             return Ok(RenewalView { login: id.clone(), asks: Some(asks) });
@@ -139,7 +140,7 @@ impl Handler<api::RenewPassword> for SelfService {
         // If the caller goes away after the directory's change, the log must still hear of it.
         let (logins, sealed) = (caller.logins.clone(), sealed.map(str::to_owned));
         let renewing = tokio::spawn(async move {
-            logins.renew_password(&login, (refused, sealed.as_deref()), &new).await
+            logins.api().renew_password(&login, (refused, sealed.as_deref()), &new).await
         });
         let renewed = renewing.await.map_err(|_| AdminError::UnexpectedResult)??;
         let next = renewed.ok_or_else(unknown)?.map_err(field_error)?;
@@ -171,7 +172,7 @@ async fn change_own_password(caller: &Caller, current: &str, new: &str) -> Resul
     let SessionHolder { user, session, client } = session_holder(caller, &state)?;
     state.check_password_change(user, session)?;
     let login = own_login(caller, Asker::StepUp(client), state.own_name(user));
-    let checked = caller.logins.own_password_change(&login, user, (current, new)).await?;
+    let checked = caller.logins.api().own_password_change(&login, user, (current, new)).await?;
     let checked = checked.inspect_err(|error| count_password_change(true, error.name()));
     if let Some(change) = checked.map_err(field_error)? {
         caller.propose(change.into()).await?;

@@ -23,11 +23,12 @@ pub(super) async fn sign_in_at_page(
     old_password: OldPassword,
 ) -> Result<SignedIn, AdminError> {
     let shown = input.step.ticket.as_deref();
-    let ticket = shown.and_then(|text| caller.logins.open_ticket(login.asker, text));
+    let ticket = shown.and_then(|text| caller.logins.tickets.open_ticket(login.asker, text));
     let (request, page) = page_step(caller, login, ticket, input).await?;
     let shown = sign_in_view(caller, site.client, &page.status);
     let LoginStatus::Accepted { attempt, .. } = page.status else {
-        let sealed = page.ticket.map(|ticket| caller.logins.seal_ticket(login.asker, &ticket));
+        let sealed =
+            page.ticket.map(|ticket| caller.logins.tickets.seal_ticket(login.asker, &ticket));
         let mut shown = page_view(&page, shown, sealed.transpose()?);
         if let Some((progress, ticket)) = shown.progress.as_mut().zip(page.ticket)
             && site.client == PORTAL
@@ -44,7 +45,7 @@ pub(super) async fn sign_in_at_page(
     let secret = secret_of_sign_in(caller, &sign_in, attempt)?;
     let ending = async {
         match &page.ticket {
-            Some(ticket) => caller.logins.end_ticket(ticket).await,
+            Some(ticket) => caller.logins.tickets.end_ticket(ticket).await,
             None => Ok(()),
         }
     };

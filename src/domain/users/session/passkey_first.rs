@@ -34,7 +34,7 @@ impl Handler<api::ShowPasskeyOffer> for Sessions {
             alone: is_enough,
         };
         let site = sign_in_site(caller, op.query.portal, op.query.application.as_deref()).await?;
-        let question = caller.logins.first_question(Asker::Client(site.client))?;
+        let question = caller.logins.api().first_question(Asker::Client(site.client))?;
         Ok(question.map(offer).unwrap_or_default())
     }
 }
@@ -69,27 +69,35 @@ impl Handler<api::SignInWithPasskey> for Sessions {
         };
         let signed = first_passkey(sign_in.passkey);
         let only = |result| PasskeySignedIn { result, username: None, session: None };
-        Ok(match caller.logins.begin_with_passkey(&login, &sign_in.user_handle, signed).await? {
-            PasskeyStart::Decided(status @ LoginStatus::Accepted { attempt, .. }) => {
-                let secret = secret_of_sign_in(caller, &login.id.0, attempt)?;
-                let session =
-                    Some(open_session(caller, view(&status, false), attempt, site, secret).await?);
-                PasskeySignedIn { session, ..only(PasskeyResult::Accepted) }
-            }
-            PasskeyStart::NeedsPassword(name) => {
-                PasskeySignedIn { username: Some(name.into()), ..only(PasskeyResult::Password) }
-            }
-            PasskeyStart::Unknown => only(PasskeyResult::Unknown),
-            PasskeyStart::Expired
-            | PasskeyStart::Decided(LoginStatus::Refused {
-                reason: Reason::ChallengeAnswered | Reason::ChallengeExpired,
-                ..
-            }) => only(PasskeyResult::Expired),
-            PasskeyStart::Decided(LoginStatus::Refused { .. }) => only(PasskeyResult::Refused),
-            PasskeyStart::Decided(LoginStatus::Open(_)) => {
-                return Err(AdminError::UnexpectedResult);
-            }
-        })
+        Ok(
+            match caller
+                .logins
+                .api()
+                .begin_with_passkey(&login, &sign_in.user_handle, signed)
+                .await?
+            {
+                PasskeyStart::Decided(status @ LoginStatus::Accepted { attempt, .. }) => {
+                    let secret = secret_of_sign_in(caller, &login.id.0, attempt)?;
+                    let session = Some(
+                        open_session(caller, view(&status, false), attempt, site, secret).await?,
+                    );
+                    PasskeySignedIn { session, ..only(PasskeyResult::Accepted) }
+                }
+                PasskeyStart::NeedsPassword(name) => {
+                    PasskeySignedIn { username: Some(name.into()), ..only(PasskeyResult::Password) }
+                }
+                PasskeyStart::Unknown => only(PasskeyResult::Unknown),
+                PasskeyStart::Expired
+                | PasskeyStart::Decided(LoginStatus::Refused {
+                    reason: Reason::ChallengeAnswered | Reason::ChallengeExpired,
+                    ..
+                }) => only(PasskeyResult::Expired),
+                PasskeyStart::Decided(LoginStatus::Refused { .. }) => only(PasskeyResult::Refused),
+                PasskeyStart::Decided(LoginStatus::Open(_)) => {
+                    return Err(AdminError::UnexpectedResult);
+                }
+            },
+        )
     }
 }
 

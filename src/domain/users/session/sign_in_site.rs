@@ -41,7 +41,10 @@ pub(super) async fn replacing(
     secret: Option<&str>,
 ) -> Result<SignInSite, AdminError> {
     let Some(secret) = secret.filter(|_| site.is_web()) else { return Ok(site) };
-    Ok(SignInSite { replaces: caller.logins.web_session(secret).await?.map(|(id, _)| id), ..site })
+    Ok(SignInSite {
+        replaces: caller.logins.web.web_session(secret).await?.map(|(id, _)| id),
+        ..site
+    })
 }
 
 /// Refuses a step at a web application that no page has led to. Where the application checks the
@@ -55,7 +58,7 @@ pub(super) fn check_web_step(
         state.client(site.client).is_some_and(|it| it.policy.first_factor != FirstFactor::None)
     };
     let has_ticket = |step: &PageStep| {
-        let open = |text: &str| caller.logins.open_ticket(Asker::Client(site.client), text);
+        let open = |text: &str| caller.logins.tickets.open_ticket(Asker::Client(site.client), text);
         step.ticket.as_deref().and_then(open).is_some()
     };
     let is_led = |step| caller.cluster.look(asks_password) || has_ticket(step);

@@ -141,7 +141,7 @@ impl Handler<api::SetPin> for Users {
                         .with_code(api::ProblemCode::PinNotDigits)
                 };
                 let pin = Zeroizing::new(digits(&typed).ok_or_else(malformed)?);
-                if let Err(unfit) = caller.logins.try_pin(id, &pin).await?
+                if let Err(unfit) = caller.logins.factors.try_pin(id, &pin).await?
                     && !(unfit == PinError::Used && caller.is_repeated())
                 {
                     return Err(unfit.into());
@@ -150,7 +150,7 @@ impl Handler<api::SetPin> for Users {
             }
             None => draw_pin(caller, &state, id).await?,
         };
-        let new = caller.logins.hashed_pin(id, &pin, op.body.temporary).await?;
+        let new = caller.logins.factors.hashed_pin(id, &pin, op.body.temporary).await?;
         let change = UserChange { pin: Some(Some(new)), ..UserChange::default() };
         caller.propose(ChangeUser { user: id, change }.into()).await?;
         Ok(PinView { pin: pin.as_str().to_owned() })
@@ -180,7 +180,7 @@ async fn draw_pin(
         let digits = bytes.iter().filter(|byte| **byte < 250).take(length);
         let pin: String = digits.map(|byte| char::from(b'0' + byte % 10)).collect();
         let pin = Zeroizing::new(pin);
-        match caller.logins.try_pin(id, &pin).await? {
+        match caller.logins.factors.try_pin(id, &pin).await? {
             Ok(()) => return Ok(pin),
             // This very request has set it.
             Err(PinError::Used) if caller.is_repeated() => return Ok(pin),

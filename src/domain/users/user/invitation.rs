@@ -171,6 +171,7 @@ impl Handler<api::ChooseFirstPassword> for Users {
         let record = state.user(user).ok_or(Refusal::ActivationUnknown)?;
         let password = caller
             .logins
+            .factors
             .chosen_password((user, record), None, &typed)
             .await?
             .map_err(field_error)?;

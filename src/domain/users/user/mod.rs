@@ -298,7 +298,7 @@ async fn check_chosen_password(
     owner: PasswordOwner<'_>,
 ) -> Result<(), AdminError> {
     check_password_length(password)?;
-    caller.logins.check_password_strength(password, owner).await?.map_err(field_error)
+    caller.logins.factors.check_password_strength(password, owner).await?.map_err(field_error)
 }
 
 /// Hashes a password on a blocking thread and seals the hash for its user; the NT hash too, if
@@ -311,7 +311,7 @@ async fn sealed_password(
 ) -> Result<NewPassword, AdminError> {
     let password = Zeroizing::new(password);
     check_password_length(&password)?;
-    Ok(caller.logins.hashed_password(id, &password, mschap).await?)
+    Ok(caller.logins.factors.hashed_password(id, &password, mschap).await?)
 }
 
 fn sealed_hashes(

@@ -41,7 +41,7 @@ impl Session {
             }
             // It gives no rights, so the directory need not be asked. Load balancers use it as
             // their health check, perhaps from an address that is no application's.
-            Credentials::Anonymous if self.shared.logins.serves() => {
+            Credentials::Anonymous if self.shared.binds.decider.serves() => {
                 count("anonymous");
                 self.relay.respond(&response::result(request, ResultCode::Success, ""));
                 return Ok(());
@@ -91,7 +91,7 @@ impl Session {
     /// Returns the application as it is now, if it may send a password on this connection.
     fn admit_password(&mut self) -> Result<Application, Failure> {
         let known = self.known_application()?;
-        let renewed = self.shared.logins.look(|state| known.renewed(state, self.source));
+        let renewed = self.shared.binds.decider.look(|state| known.renewed(state, self.source));
         let application = self.application.insert(renewed.ok_or(Closing::ClientChanged)?);
         if self.relay.has_unread() {
             return Err(Closing::EarlyRequest.into());
@@ -125,7 +125,7 @@ impl Session {
                     _ => Closing::EarlyRequest,
                 });
             }
-            decided = self.shared.logins.bind(login) => decided,
+            decided = self.shared.binds.bind(login) => decided,
         };
         histogram!(LDAP_BIND_SECONDS).record(begun.elapsed());
         if self.relay.has_unread() { Err(Closing::EarlyRequest) } else { Ok(decided) }

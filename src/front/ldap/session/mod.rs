@@ -161,7 +161,7 @@ impl Session {
         loop {
             match timeout(BIND_CHECK_INTERVAL, self.relay.next_request(REQUEST_BYTES_MAX)).await {
                 Ok(request) => return request,
-                Err(_) if self.shared.logins.upholds_bind(application.id, bound) => {}
+                Err(_) if self.shared.binds.upholds_bind(application.id, bound) => {}
                 Err(_) => return Err(Closing::UserShutOut),
             }
         }
@@ -184,7 +184,7 @@ impl Session {
         }
         let &Application { id, directory, .. } = self.known_application()?;
         if let Identity::Bound { bound, .. } = &self.identity
-            && !self.shared.logins.use_bind(id, bound)
+            && !self.shared.binds.use_bind(id, bound)
         {
             return Err(Closing::UserShutOut.into());
         }
@@ -214,7 +214,7 @@ impl Session {
             Identity::Bound { bound, .. } => Some(bound),
             Identity::Anonymous | Identity::PasswordExpired => None,
         };
-        let state = self.shared.logins.state();
+        let state = self.shared.binds.decider.state();
         let client = state.client(client).ok_or(Closing::ClientChanged)?;
         let (now, offers_tls) = (clock::now().max(state.time()), self.shared.tls.is_some());
         let view = View { state: &state, client, bound, now, offers_tls, shows_all_groups: false };
@@ -225,7 +225,7 @@ impl Session {
 
     /// The application, or the reason why a stranger is not served.
     fn known_application(&self) -> Result<&Application, Refusal> {
-        self.application.as_ref().ok_or_else(|| match self.shared.logins.serves() {
+        self.application.as_ref().ok_or_else(|| match self.shared.binds.decider.serves() {
             true => Refusal::UnknownClient(self.source),
             // Its state may be too old to have the client.
             false => Refusal::NotReady,
@@ -234,7 +234,7 @@ impl Session {
 
     /// Opens an anonymous connection to the directory of `client`.
     async fn connect(&mut self, client: ClientId) -> Result<(), Failure> {
-        let connected = self.shared.logins.connect_directory(client).await.map_err(|error| {
+        let connected = self.shared.binds.connect_directory(client).await.map_err(|error| {
             log_throttle::once_a_second("ldap_directory", |suppressed| {
                 tracing::error!(error = chain(&error), suppressed, "LDAP request not passed on");
             });
@@ -279,7 +279,11 @@ impl Session {
         self.relay.respond(&response::result(request, code, &refusal.to_string()));
         counter!(LDAP_REFUSED, "cause" => cause).increment(1);
         if let Refusal::UnknownClient(address) = refusal {
-            self.shared.logins.recent_errors.record(RecentError::UnknownLdapClient(address));
+            self.shared
+                .binds
+                .observations
+                .recent_errors
+                .record(RecentError::UnknownLdapClient(address));
         }
         // These two are logged where they arise, and each health check would repeat them.
         if !matches!(refusal, Refusal::NotReady | Refusal::DirectoryUnreachable) {
@@ -305,7 +309,7 @@ async fn unwelcome(
         return Closing::Stranger;
     };
     while changes.changed().await.is_ok() {
-        match shared.logins.look(|state| known.renewed(state, source)) {
+        match shared.binds.decider.look(|state| known.renewed(state, source)) {
             Some(renewed) => known = renewed,
             None => return Closing::ClientChanged,
         }

@@ -67,7 +67,11 @@ impl Failure {
             None => why,
         };
         let from = source.ip().to_canonical();
-        logins.failed_handshakes.note(client, cause, FailedHandshake { from, why, advice });
+        logins.observations.failed_handshakes.note(
+            client,
+            cause,
+            FailedHandshake { from, why, advice },
+        );
     }
 
     /// A stable name for metrics and logs, never changed once released, and what to do.

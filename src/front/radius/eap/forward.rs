@@ -85,8 +85,11 @@ impl Forwarder {
             DropCause::Undecided
         })?;
         loop {
-            let asked =
-                self.logins.ask_holder(holder, PeerRequest::EapRound(&question), TIMEOUT).await;
+            let asked = self
+                .logins
+                .decider
+                .ask_holder(holder, PeerRequest::EapRound(&question), TIMEOUT)
+                .await;
             match asked.and_then(|bytes| read_answer(holder, &Zeroizing::new(bytes))) {
                 Ok(Answer::Reply(reply)) => return Ok(reply),
                 Ok(Answer::Pending) if tokio::time::Instant::now() < until => {
@@ -99,7 +102,7 @@ impl Forwarder {
                     return Ok(Failure::HolderSilent(why).reject(&self.logins, round));
                 }
                 // This node may be the one that is cut off. Then another still reaches the holder.
-                Err(_) if !self.logins.can_decide() => return Err(DropCause::NotReady),
+                Err(_) if !self.logins.decider.can_decide() => return Err(DropCause::NotReady),
                 Err(why) => return Ok(Failure::HolderSilent(why).reject(&self.logins, round)),
             }
         }

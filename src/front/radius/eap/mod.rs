@@ -128,7 +128,7 @@ impl EapFront {
             return self.begin(round).await;
         };
         match HandshakeState::parse(&state) {
-            Some(state) if state.holder != self.logins.node() => {
+            Some(state) if state.holder != self.logins.decider.node() => {
                 self.forwarder.forward(state.holder, round).await
             }
             Some(_) | None => self.resume(round).await,
@@ -154,7 +154,7 @@ impl EapFront {
 
     async fn begin(self: &Arc<Self>, round: Round<'_>) -> Result<Arc<EapReply>, DropCause> {
         // Now the gateway can still choose another node. Later rounds would come back here.
-        if !self.logins.for_client(round.client.id).can_decide() {
+        if !self.logins.for_client(round.client.id).decider.can_decide() {
             return Err(DropCause::NotReady);
         }
         let offer = match self.offers.of(&self.logins, &round.client.policy.eap) {
@@ -163,7 +163,7 @@ impl EapFront {
         };
         let token = random::bytes().map_err(|_| DropCause::Undecided)?;
         let random = random::bytes().map_err(|_| DropCause::Undecided)?;
-        let state = HandshakeState { holder: self.logins.node(), token };
+        let state = HandshakeState { holder: self.logins.decider.node(), token };
         let server = watchword_eap::Server::new(offer, random);
         let handshake = Handshake::new(state, round.client.clone(), round.source, server);
         self.sweeper.call_once(|| {

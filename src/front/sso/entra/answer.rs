@@ -45,11 +45,11 @@ impl Request {
             let why = format!("used a method that Entra does not accept: {}.", factor.name());
             return refuse("factor", &why);
         };
-        let redeemed = sso.logins.redeem_admission(admission).await.map_err(PageError::internal)?;
+        let redeemed = sso.web.redeem_admission(admission).await.map_err(PageError::internal)?;
         if let Err(error) = redeemed {
             return refuse("login", &format!("could not be signed in: {error}."));
         }
-        let confirmed = sso.logins.confirm_entra_user(user, hint.account(), hint.upn.as_deref());
+        let confirmed = sso.web.confirm_entra_user(user, hint.account(), hint.upn.as_deref());
         if !confirmed.await.map_err(PageError::internal)? {
             return refuse("entra_account", "is no longer linked to the user who signed in.");
         }
@@ -67,7 +67,7 @@ impl Request {
         if let (Some(claims), Some(nonce)) = (claims.as_object_mut(), nonce) {
             claims.insert("nonce".to_owned(), nonce.as_str().into());
         }
-        let token = jwt::sign(&sso.logins, jwt::ID_TOKEN, &claims).map_err(PageError::internal)?;
+        let token = jwt::sign(&sso.web, jwt::ID_TOKEN, &claims).map_err(PageError::internal)?;
         let client_request_id = exchange.request_id.as_deref();
         tracing::info!(attempt, amr, client_request_id, "a second factor was confirmed to Entra");
         Ok(exchange.reply(&entra, ("id_token", token)))
@@ -95,7 +95,7 @@ impl Request {
             *entra.authority == *self.authority
                 && entra.tenants.iter().any(|tenant| **tenant == *self.hint.tenant)
         };
-        let entra = sso.logins.look(|state| entra_of(state.client(id)?).cloned());
+        let entra = sso.web.decider.look(|state| entra_of(state.client(id)?).cloned());
         entra.filter(trusts).ok_or_else(|| {
             let why = "The application's authority or tenants changed during the sign-in.";
             self.exchange.note(sso, Some(id), "client_changed", why);

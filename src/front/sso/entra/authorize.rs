@@ -75,7 +75,7 @@ pub(super) async fn handle(
 /// The client, if an answer can go to it. Otherwise this notes why not.
 fn client_of(sso: &Sso, form: &Parameters, exchange: &Exchange) -> Option<(ClientId, EntraClient)> {
     let client_id = form.get("client_id").unwrap_or_default();
-    let found = sso.logins.look(|state| {
+    let found = sso.web.decider.look(|state| {
         let mut named = state.clients_with(ClientKey::OpenId(client_id.into()));
         named.find_map(|(id, client)| Some((id, entra_of(client)?.clone())))
     });
@@ -110,7 +110,7 @@ async fn read(
         let why = "The public URL (app.url) is not set, so tokens have no issuer.";
         return Err(Rejection::new("server_error", "app_url", why));
     }
-    let hint = Hint::verify(&sso.logins, client, form.get("id_token_hint").unwrap_or_default());
+    let hint = Hint::verify(&sso.web, client, form.get("id_token_hint").unwrap_or_default());
     let hint = hint.await.map_err(|why| {
         let (error, cause) = why.codes();
         Rejection::new(error, cause, why.to_string())
@@ -125,7 +125,7 @@ async fn read(
         Rejection::new("access_denied", "claims", why)
     })?;
     let found =
-        sso.logins.entra_user(&hint.account(), hint.upn.as_deref()).await.map_err(|error| {
+        sso.web.entra_user(&hint.account(), hint.upn.as_deref()).await.map_err(|error| {
             let why = format!("This node cannot look up the user: {}.", chain(&error));
             Rejection::new("temporarily_unavailable", "unavailable", why)
         })?;
@@ -176,7 +176,7 @@ fn check_form(form: &Parameters) -> Result<(), Rejection> {
 fn unknown_account(sso: &Sso, hint: &Hint, found: EntraMatch) -> Rejection {
     let why = match (found, &hint.upn) {
         (EntraMatch::NameTaken(user), _) => {
-            let name = sso.logins.look(|state| state.own_name(user));
+            let name = sso.web.decider.look(|state| state.own_name(user));
             format!(
                 "User {name} has the same username, but is already linked to a different Entra \
              account."

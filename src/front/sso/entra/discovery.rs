@@ -35,7 +35,7 @@ pub(super) async fn document(Extension(sso): Extension<Sso>) -> Response {
 }
 
 pub(super) async fn keys(Extension(sso): Extension<Sso>) -> Response {
-    match jwt::key_set(&sso.logins) {
+    match jwt::key_set(&sso.web) {
         Ok(keys) => with_length(&keys),
         Err(error) => {
             log_throttle::once_a_second("entra keys", |suppressed| {

@@ -2,8 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
-use watchword_auth::Logins;
-use watchword_auth::web::MicrosoftKeyError;
+use watchword_auth::web::{MicrosoftKeyError, WebTokens};
 use watchword_base::clock;
 use watchword_core::client::{EntraClient, is_guid};
 use watchword_core::id::ClientId;
@@ -86,13 +85,13 @@ impl HintError {
 impl Hint {
     /// Checks that Microsoft has just issued `text` for the client `id`.
     pub(super) async fn verify(
-        logins: &Logins,
+        web: &WebTokens,
         (id, entra): (ClientId, &EntraClient),
         text: &str,
     ) -> Result<Self, HintError> {
         let token = UnverifiedToken::parse(text)?;
         let key_id = token.key_id.as_deref().ok_or(HintError::Lacks("kid"))?;
-        let key = logins.microsoft_key(id, entra, key_id).await?;
+        let key = web.microsoft_key(id, entra, key_id).await?;
         let claims = token.verify(&key.modulus, &key.exponent).ok_or(HintError::Signature)?;
         Self::read(claims, entra, key.issuer.as_deref())
     }

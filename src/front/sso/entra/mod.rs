@@ -51,7 +51,7 @@ impl Exchange {
     fn note(&self, sso: &Sso, client: Option<ClientId>, cause: &'static str, why: impl Display) {
         let id = self.request_id.as_ref().map(|id| format!(" (client-request-id {id})"));
         let (from, detail) = (self.from.clone(), format!("{why}{}", id.unwrap_or_default()));
-        sso.logins.web_refusals.note(WebRefusal { client, from, cause, detail });
+        sso.web.refusals.note(WebRefusal { client, from, cause, detail });
     }
 }
 

@@ -35,7 +35,7 @@ pub(super) fn issue(
     let mut all = describe(sso, party, &tokens.session, level, end)?;
     let id = access_token_id(&tokens.session);
     claims::add(&mut all, [("iat", clock::now().seconds().into()), ("jti", id.into())]);
-    Ok(jwt::sign(&sso.logins, KIND, &Value::Object(all))?)
+    Ok(jwt::sign(&sso.web, KIND, &Value::Object(all))?)
 }
 
 /// What the access token of `session` says, in a JWT or on introspection.
@@ -63,9 +63,9 @@ pub(super) fn describe(
 /// The client session that `token` opens.
 pub(super) async fn session(sso: &Sso, token: &str) -> Result<Option<Arc<ClientSession>>, Refusal> {
     if !token.contains('.') {
-        return Ok(sso.logins.session_of_access_token(token).await?);
+        return Ok(sso.web.session_of_access_token(token).await?);
     }
     let Ok(claims) = own_token::read(sso, token, KIND)? else { return Ok(None) };
     let Some(id) = own_token::text(&claims, "jti") else { return Ok(None) };
-    Ok(sso.logins.session_of_token_id(id).await?)
+    Ok(sso.web.session_of_token_id(id).await?)
 }

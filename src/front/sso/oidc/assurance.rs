@@ -27,8 +27,8 @@ impl Level {
 
     /// What `user` has reached at `client` by the sign-in `shown`.
     pub(super) fn reached(sso: &Sso, user: UserId, client: ClientId, shown: &Assurance) -> Self {
-        let is_resistant = sso.logins.look(|state| {
-            let identity = state.identity(user, client, &sso.logins.identifiers);
+        let is_resistant = sso.web.decider.look(|state| {
+            let identity = state.identity(user, client, &sso.web.identifiers);
             identity.is_some_and(|it| it.is_phishing_resistant(shown))
         });
         if is_resistant { Self::PhishingResistant } else { Self::of(shown) }

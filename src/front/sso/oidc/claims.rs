@@ -36,9 +36,9 @@ pub(super) fn scope_of<'a>(wanted: impl Iterator<Item = &'a str>) -> String {
 
 /// The subject of `session`, and what `scope` opens. `None`: its user or its application is gone.
 pub(super) fn about_user(sso: &Sso, session: &ClientSession, scope: &str) -> Option<Claims> {
-    let claims = sso.logins.look(|state| {
+    let claims = sso.web.decider.look(|state| {
         let client = state.client(session.client)?.oidc()?;
-        let identity = state.identity(session.user, session.client, &sso.logins.identifiers)?;
+        let identity = state.identity(session.user, session.client, &sso.web.identifiers)?;
         Some(identity.claims(client, scope))
     })?;
     Some(claims.into_iter().map(|(name, value)| (name, json!(value))).collect())

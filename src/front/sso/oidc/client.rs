@@ -27,7 +27,7 @@ pub(super) struct RelyingParty {
 impl RelyingParty {
     /// `None`: it was removed, or speaks another protocol.
     pub(super) fn with_id(sso: &Sso, id: ClientId) -> Option<Self> {
-        sso.logins.look(|state| Self::of(id, state.client(id)?))
+        sso.web.decider.look(|state| Self::of(id, state.client(id)?))
     }
 
     fn of(id: ClientId, client: &Client) -> Option<Self> {
@@ -37,7 +37,7 @@ impl RelyingParty {
 
     /// The application with this `client_id`.
     pub(super) fn named(sso: &Sso, client_id: &str) -> Result<Self, Refusal> {
-        let found = sso.logins.look(|state| {
+        let found = sso.web.decider.look(|state| {
             let mut named = state.clients_with(ClientKey::OpenId(client_id.into()));
             named.find_map(|(id, client)| Self::of(id, client))
         });
@@ -87,7 +87,7 @@ impl RelyingParty {
         let Some(previous) = self.oidc.secret.and_then(|secret| secret.previous) else { return };
         let is_previous = previous.digest == sha256(shown);
         let secret = if is_previous { SecretAge::Previous } else { SecretAge::Current };
-        sso.logins.secret_uses.note(self.id, previous.until, from.to_string(), secret);
+        sso.web.observations.secret_uses.note(self.id, previous.until, from.to_string(), secret);
     }
 
     pub(super) fn check_secret(&self, shown: Option<&str>) -> Result<(), Refusal> {

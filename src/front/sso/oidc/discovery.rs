@@ -52,5 +52,5 @@ pub(super) async fn configuration(Extension(sso): Extension<Sso>) -> Result<Json
 }
 
 pub(super) async fn keys(Extension(sso): Extension<Sso>) -> Result<Json<Value>, Refusal> {
-    Ok(Json(jwt::key_set(&sso.logins)?))
+    Ok(Json(jwt::key_set(&sso.web)?))
 }

@@ -41,7 +41,7 @@ impl IdToken<'_> {
             ],
         );
         claims::add(&mut all, self.nonce.map(|nonce| ("nonce", nonce.into())));
-        Ok(jwt::sign(&sso.logins, jwt::ID_TOKEN, &Value::Object(all))?)
+        Ok(jwt::sign(&sso.web, jwt::ID_TOKEN, &Value::Object(all))?)
     }
 }
 

@@ -24,14 +24,17 @@ pub(super) async fn answer(
         && let Some(holder) = RelyingParty::with_id(sso, session.client)
         && caller.may_ask_about(&holder)
         && (holder.id == caller.id
-            || sso.logins.look(|state| state.upholds_at_api(caller.id, &session, clock::now())))
+            || sso
+                .web
+                .decider
+                .look(|state| state.upholds_at_api(caller.id, &session, clock::now())))
     {
-        let end = sso.logins.end_of_access_token(&session);
+        let end = sso.web.end_of_access_token(&session);
         let mut all = access_token::describe(sso, &holder, &session, None, end)?;
         claims::add(&mut all, [("active", true.into()), ("token_type", "Bearer".into())]);
         return Ok(Value::Object(all));
     }
-    let session = sso.logins.session_of_unused_refresh_token(token).await?;
+    let session = sso.web.session_of_unused_refresh_token(token).await?;
     Ok(match session.filter(|session| session.client == caller.id) {
         Some(session) => json!({
             "active": true,

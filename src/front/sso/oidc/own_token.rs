@@ -24,7 +24,7 @@ pub(super) enum NotOurs {
 /// The claims of `text`, if we have signed it with the `typ` `kind`. It may have expired. One key signs
 /// all kinds, so none may pass for another (RFC 8725 section 3.11).
 pub(super) fn read(sso: &Sso, text: &str, kind: &str) -> Result<Result<Claims, NotOurs>, Refusal> {
-    let keys = sso.logins.published_keys(KeyPurpose::Tokens)?;
+    let keys = sso.web.published_keys(KeyPurpose::Tokens)?;
     Ok(UnverifiedToken::parse(text).map_err(NotOurs::Unreadable).and_then(|token| {
         let key = keys.iter().find(|key| token.key_id == Some(key.key_id()));
         let (modulus, exponent) = key.ok_or(NotOurs::Key)?.public_numbers();

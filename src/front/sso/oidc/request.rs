@@ -79,13 +79,13 @@ impl Request {
             };
             let (client, from) = (Some(admission.client), self.from.clone());
             let refusal = WebRefusal { client, from, cause: "acr", detail: detail.to_owned() };
-            sso.logins.web_refusals.note(refusal);
+            sso.web.refusals.note(refusal);
             let error = "unmet_authentication_requirements";
             return Ok(self.back.error(issuer, error, detail.to_owned()));
         }
         let (redirect_uri, grant) = (self.back.uri.clone(), self.grant.clone());
         let content = CodeContent { redirect_uri, grant, level: level.unwrap_or(reached) };
-        let code = sso.logins.issue_code(CODE_PURPOSE, admission, content);
+        let code = sso.web.issue_code(CODE_PURPOSE, admission, content);
         Ok(self.back.reply(issuer, vec![("code", code.map_err(PageError::internal)?)]))
     }
 

@@ -88,7 +88,7 @@ pub(super) async fn introspect(
     match answer.await {
         Ok(about) => Json(about).into_response(),
         // Here the status is 401 also if the credentials came in the body (RFC 7662 section 2.3).
-        Err(refusal) if refusal.error == "invalid_client" && sso.logins.is_ready() => {
+        Err(refusal) if refusal.error == "invalid_client" && sso.web.decider.is_ready() => {
             refusal.note(&sso, client, visitor.sender());
             unauthorized(refusal)
         }
@@ -125,7 +125,7 @@ fn refuse(
         return refusal.into_response();
     }
     // A node that is cut off may have missed a new secret, or the key that has sealed a code.
-    if !sso.logins.is_ready() {
+    if !sso.web.decider.is_ready() {
         return Refusal::undecided().into_response();
     }
     refusal.note(sso, client, visitor.sender());
@@ -141,7 +141,7 @@ fn unauthorized(refusal: Refusal) -> Response {
 }
 
 async fn redeem(sso: &Sso, party: &RelyingParty, sent: &Parameters) -> Result<Value, Refusal> {
-    let code = sso.logins.open_code::<CodeContent>(CODE_PURPOSE, required(sent, "code")?);
+    let code = sso.web.open_code::<CodeContent>(CODE_PURPOSE, required(sent, "code")?);
     let code = code.ok_or_else(|| {
         Refusal::invalid_grant(
             "code",
@@ -169,7 +169,7 @@ async fn redeem(sso: &Sso, party: &RelyingParty, sent: &Parameters) -> Result<Va
     let (scope, wants_offline) = (grant.scope.as_str(), has_scope(&grant.scope, "offline_access"));
     let access_ms = party.oidc.access_token_ms();
     let wanted = TokenRequest { scope, access_ms, has_refresh: true, wants_offline };
-    let tokens = sso.logins.redeem_code(&code, wanted).await?.map_err(|error| match error {
+    let tokens = sso.web.redeem_code(&code, wanted).await?.map_err(|error| match error {
         GrantError::Used => Refusal::invalid_grant(
             "code_used",
             "The authorization code was already redeemed. The tokens issued for it have been \
@@ -217,7 +217,7 @@ async fn refresh(sso: &Sso, party: &RelyingParty, sent: &Parameters) -> Result<V
         access_ms: party.oidc.access_token_ms(),
         is_repeatable: party.oidc.refresh_repeat_seconds > 0,
     };
-    let refreshed = sso.logins.refresh_tokens(token, wanted).await?;
+    let refreshed = sso.web.refresh_tokens(token, wanted).await?;
     let tokens = refreshed.map_err(|error| match error {
         GrantError::Used => Refusal::invalid_grant(
             "refresh_token_used",
@@ -240,7 +240,7 @@ fn answer(
     id_token: &IdToken<'_>,
 ) -> Result<Value, Refusal> {
     let session = &tokens.session;
-    let end = sso.logins.end_of_access_token(session);
+    let end = sso.web.end_of_access_token(session);
     Ok(json!({
         "access_token": access_token::issue(sso, party, tokens, id_token.level, end)?,
         "token_type": "Bearer",
@@ -253,7 +253,7 @@ fn answer(
 
 /// Ends both tokens of the sign-in to which `token` belongs. One that is not valid is no error.
 async fn end_tokens(sso: &Sso, party: &RelyingParty, token: &str) -> Result<(), Refusal> {
-    let session = match sso.logins.session_of_refresh_token(token).await? {
+    let session = match sso.web.session_of_refresh_token(token).await? {
         None => access_token::session(sso, token).await?,
         found => found,
     };
@@ -264,5 +264,5 @@ async fn end_tokens(sso: &Sso, party: &RelyingParty, token: &str) -> Result<(), 
             "The token was issued to a different application.",
         ));
     }
-    Ok(sso.logins.end_client_session(session.id).await?)
+    Ok(sso.web.end_client_session(session.id).await?)
 }

@@ -105,8 +105,8 @@ async fn admit(sso: &Sso, family: Family, head: &Parts) -> Option<PageResult> {
     match cookie::session(sso, &head.headers, &address.origin).await {
         Ok(session) => {
             let session = session?;
-            sso.logins.look(|state| {
-                let user = state.identity(session.user, session.client, &sso.logins.identifiers)?;
+            sso.web.decider.look(|state| {
+                let user = state.identity(session.user, session.client, &sso.web.identifiers)?;
                 let mapping = user.application.protocol.attributes();
                 // The caller finds the problem again, and reports it.
                 let is_clean = identity::refuse_lookalikes(&head.headers, mapping).is_ok();
@@ -135,7 +135,7 @@ async fn turn_away(sso: &Sso, family: Family, head: &Parts) -> PageResult {
 /// The address of a request that has no header like one that its site gets from us.
 fn checked_address<'a>(sso: &Sso, family: Family, head: &'a Parts) -> Result<Address<'a>, Problem> {
     let address = family.address(head)?;
-    sso.logins.look(|state| {
+    sso.web.decider.look(|state| {
         let web = client_at(state, &address.origin).and_then(|id| state.client(id)?.web());
         let mapping = web.map(|web| web.protocol.attributes()).unwrap_or_default();
         identity::refuse_lookalikes(&head.headers, mapping)

@@ -61,7 +61,7 @@ pub(super) async fn session(
 ) -> Result<Option<Arc<ClientSession>>, PageError> {
     let name = SiteCookie::Session.name(origin);
     let Some(token) = cookies(headers, &name).next() else { return Ok(None) };
-    let session = sso.logins.session_of_access_token(token).await.map_err(PageError::internal)?;
+    let session = sso.web.session_of_access_token(token).await.map_err(PageError::internal)?;
     // Each site sees its visitors' cookies, and must not be able to use them elsewhere.
     Ok(session.filter(|session| *session.scope == *origin && guards(sso, session.client, origin)))
 }

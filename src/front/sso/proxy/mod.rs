@@ -53,7 +53,7 @@ impl Request {
         if !guards(sso, admission.client, &self.origin) {
             return Err(PageError::refused(NOT_SET_UP));
         }
-        let ticket = sso.logins.issue_code(&ticket_purpose(&self.origin), admission, self);
+        let ticket = sso.web.issue_code(&ticket_purpose(&self.origin), admission, self);
         let address = format!("{}{}{}", self.origin, reserved::ROOT, reserved::RETURN);
         Ok(Reply::with_query(&address, &[("ticket", ticket.map_err(PageError::internal)?)]))
     }
@@ -81,7 +81,7 @@ fn client_at(state: &State, origin: &str) -> Option<ClientId> {
 
 /// Whether `origin` is still a site of `client`.
 fn guards(sso: &Sso, client: ClientId, origin: &str) -> bool {
-    sso.logins.look(|state| {
+    sso.web.decider.look(|state| {
         state.client(client).is_some_and(|client| sites(client).any(|site| site == origin))
     })
 }

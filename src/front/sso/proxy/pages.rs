@@ -72,12 +72,12 @@ impl Report {
 }
 
 fn lead_to(sso: &Sso, base: &str, path: &str, value: &impl Serialize) -> PageResult {
-    let sealed = sso.logins.seal_for_web(path, value, LINK_MS).map_err(PageError::internal)?;
+    let sealed = sso.web.seal_for_web(path, value, LINK_MS).map_err(PageError::internal)?;
     redirect(format!("{base}{path}?request={sealed}"))
 }
 
 fn open<T: DeserializeOwned>(sso: &Sso, path: &str, RawQuery(query): RawQuery) -> Option<T> {
-    sso.logins.open_from_web(path, Parameters::parse(query?.as_bytes()).get("request")?)
+    sso.web.open_from_web(path, Parameters::parse(query?.as_bytes()).get("request")?)
 }
 
 async fn start(
@@ -144,7 +144,7 @@ async fn sign_out(Extension(sso): Extension<Sso>, visitor: Visitor, query: RawQu
 async fn end_session(sso: &Sso, visitor: &Visitor, sid: Option<AccessId>) -> PageResult {
     let home = visitor.redirect("");
     let Some((secret, sid)) = visitor.session().zip(sid) else { return Ok(home) };
-    let session = sso.logins.web_session(secret).await.map_err(PageError::internal)?;
+    let session = sso.web.web_session(secret).await.map_err(PageError::internal)?;
     if session.and_then(|(_, access)| access.web.as_ref().map(|web| web.sid)) != Some(sid) {
         return Ok(home);
     }

@@ -52,7 +52,7 @@ impl<'a> SiteVisit<'a> {
         address: Address<'a>,
     ) -> Result<Self, Problem> {
         let origin = address.origin.as_str();
-        let client = sso.logins.look(|state| {
+        let client = sso.web.decider.look(|state| {
             client_at(state, origin).ok_or_else(|| Problem::unknown_site(state, origin))
         })?;
         let base = sso.base_url().ok_or_else(|| {
@@ -111,9 +111,9 @@ impl<'a> SiteVisit<'a> {
 
     /// Gives the browser its cookie for a ticket.
     async fn take_ticket(&self, ticket: &str) -> PageResult {
-        let (logins, origin) = (&self.sso.logins, self.address.origin.as_str());
+        let (web, origin) = (&self.sso.web, self.address.origin.as_str());
         let held = cookie::session(self.sso, &self.head.headers, origin).await?;
-        let code: Option<Code<Request>> = logins.open_code(&ticket_purpose(origin), ticket);
+        let code: Option<Code<Request>> = web.open_code(&ticket_purpose(origin), ticket);
         let code = code.filter(|code| code.admission.client == self.client);
         let page = code.as_ref().map_or("/", |code| code.request.page.as_str()).to_owned();
         let back = redirect(format!("{origin}{page}"))?;
@@ -122,7 +122,7 @@ impl<'a> SiteVisit<'a> {
             Some(code) if !self.has_begun(&code.request) => {
                 // Somebody may have sent this visitor a link, and may read the ticket in a log.
                 let _used =
-                    logins.redeem_admission(code.admission).await.map_err(PageError::internal)?;
+                    web.redeem_admission(code.admission).await.map_err(PageError::internal)?;
                 "was presented without the cookie that was set when the sign-in started".to_owned()
             }
             // Another tab was quicker, or this is the back button.
@@ -137,7 +137,7 @@ impl<'a> SiteVisit<'a> {
                     has_refresh: false,
                     wants_offline: false,
                 };
-                match logins.redeem_code(&code, wanted).await.map_err(PageError::internal)? {
+                match web.redeem_code(&code, wanted).await.map_err(PageError::internal)? {
                     Ok(tokens) => return SiteCookie::Session.set(back, origin, &tokens.access),
                     Err(error) => format!("was rejected: {error}"),
                 }
@@ -161,7 +161,7 @@ impl<'a> SiteVisit<'a> {
     /// A site has no session of its own, so its cookie ends when the second factor is too old.
     fn cookie_ms(&self, assurance: Assurance) -> u64 {
         let limit =
-            self.sso.logins.look(|state| state.client(self.client)?.web()?.second_factor_ms);
+            self.sso.web.decider.look(|state| state.client(self.client)?.web()?.second_factor_ms);
         let age = clock::now().ms_since(assurance.time);
         limit.map_or(WEB_SESSION_MS_MAX, |ms| ms.saturating_sub(age).max(COOKIE_MS_MIN))
     }
@@ -176,7 +176,7 @@ impl<'a> SiteVisit<'a> {
         else {
             return redirect(format!("{}/", self.base));
         };
-        self.sso.logins.end_client_session(held.id).await.map_err(PageError::internal)?;
+        self.sso.web.end_client_session(held.id).await.map_err(PageError::internal)?;
         let response = pages::lead_to_sign_out(self.sso, &self.base, held.assurance.sid)?;
         SiteCookie::Session.set(response, origin, "")
     }

@@ -30,7 +30,7 @@ impl Mistake {
 
 /// The application that has the entity ID `issuer`.
 pub(super) fn application(sso: &Sso, issuer: &str) -> Result<(ClientId, SamlClient), Mistake> {
-    let found = sso.logins.look(|state| {
+    let found = sso.web.decider.look(|state| {
         let (id, client) = state.clients_with(ClientKey::SamlEntity(issuer.into())).next()?;
         Some((id, saml_of(client)?.clone()))
     });

@@ -80,8 +80,8 @@ pub(super) async fn certificate(Extension(sso): Extension<Sso>) -> Result<Respon
 
 /// At least one key.
 async fn published_keys(sso: &Sso) -> Result<Vec<Arc<Signer>>, Unpublished> {
-    sso.logins.request_saml_key().await;
-    match sso.logins.published_keys(KeyPurpose::Saml) {
+    sso.web.request_saml_key().await;
+    match sso.web.published_keys(KeyPurpose::Saml) {
         Ok(keys) if keys.is_empty() => Err((
             StatusCode::SERVICE_UNAVAILABLE,
             "The SAML certificate could not be created yet. Try again.\n",

@@ -51,8 +51,8 @@ impl Request {
         let Admission { client: id, user, assurance, .. } = admission;
         let client = self.client(sso, id)?;
         let is_https = sso.base_url().is_some_and(|base| base.starts_with("https:"));
-        let content = sso.logins.look(|state| {
-            let identity = state.identity(user, id, &sso.logins.identifiers)?;
+        let content = sso.web.decider.look(|state| {
+            let identity = state.identity(user, id, &sso.web.identifiers)?;
             Some(self.content(&identity, &client, &assurance, is_https))
         });
         let Content { class, format, name_id, attributes } = match content {
@@ -64,7 +64,7 @@ impl Request {
             None => return self.back.failure(sso, Failure::Denied),
         };
         let name_id = name_id.map_or_else(new_id, Ok)?;
-        match sso.logins.redeem_admission(admission).await.map_err(PageError::internal)? {
+        match sso.web.redeem_admission(admission).await.map_err(PageError::internal)? {
             Ok(()) => {}
             // Two loads of one page have met. The next load makes a login of its own.
             Err(GrantError::Used) => return Err(PageError::Unavailable),
@@ -156,7 +156,7 @@ impl Request {
     /// The client as it is now, if the answer may still go where the request wants it.
     fn client(&self, sso: &Sso, id: ClientId) -> Result<SamlClient, PageError> {
         let url = self.back.consumer.as_str();
-        let client = sso.logins.look(|state| saml_of(state.client(id)?).cloned());
+        let client = sso.web.decider.look(|state| saml_of(state.client(id)?).cloned());
         client.filter(|client| is_registered(client, url)).ok_or_else(|| {
             let detail =
                 format!("The assertion consumer URL {url} was removed during the sign-in.");
@@ -167,7 +167,7 @@ impl Request {
 
     fn note(&self, sso: &Sso, id: ClientId, cause: &'static str, detail: String) {
         let (client, from) = (Some(id), self.from.clone());
-        sso.logins.web_refusals.note(WebRefusal { client, from, cause, detail });
+        sso.web.refusals.note(WebRefusal { client, from, cause, detail });
     }
 }
 

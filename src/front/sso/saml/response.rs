@@ -202,7 +202,7 @@ struct Author {
 impl Author {
     fn new(sso: &Sso) -> Result<Self, PageError> {
         let base = sso.base_url().ok_or_else(|| PageError::refused(NOT_SET_UP))?;
-        let signer = sso.logins.signer(KeyPurpose::Saml).map_err(PageError::internal)?;
+        let signer = sso.web.signer(KeyPurpose::Saml).map_err(PageError::internal)?;
         Ok(Self { entity_id: base + METADATA_PATH, signer, now: clock::now() })
     }
 

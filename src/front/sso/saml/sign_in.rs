@@ -173,7 +173,7 @@ fn check_demands(
         return Err((Failure::NameIdFormat, "name_id_format", detail));
     }
     let comparison = asked.comparison.as_deref();
-    let known = sso.logins.look(|state| WantedContext::known_classes(state, id));
+    let known = sso.web.decider.look(|state| WantedContext::known_classes(state, id));
     WantedContext::of(comparison, &asked.contexts, known).ok_or_else(|| {
         let detail = format!(
             "The application requires an unsupported authentication context: {:?} match of \

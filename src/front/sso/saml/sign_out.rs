@@ -127,14 +127,15 @@ fn sealed_fields(
     logout: Option<&Logout>,
 ) -> Result<Vec<(&'static str, String)>, PageError> {
     let Some(logout) = logout else { return Ok(Vec::new()) };
-    let sealed = sso.logins.seal_for_web(SIGN_OUT_PATH, logout, SEALED_MS);
+    let sealed = sso.web.seal_for_web(SIGN_OUT_PATH, logout, SEALED_MS);
     Ok(vec![(SEALED, sealed.map_err(PageError::internal)?)])
 }
 
 /// The response, for the logout URL that the application has now. `None`: there is none.
 fn reply(sso: &Sso, logout: Option<Logout>) -> Result<Option<Reply>, PageError> {
     let Some(Logout { client, request_id, relay_state, .. }) = logout else { return Ok(None) };
-    let url = sso.logins.look(|state| Some(saml_of(state.client(client)?)?.logout_url.clone()));
+    let url =
+        sso.web.decider.look(|state| Some(saml_of(state.client(client)?)?.logout_url.clone()));
     let url = url.filter(|url| !url.is_empty());
     url.map(|url| logout_response(sso, &url, &request_id, relay_state)).transpose()
 }
@@ -163,6 +164,6 @@ impl Logout {
     }
 
     fn open(sso: &Sso, sent: &Parameters) -> Option<Self> {
-        sso.logins.open_from_web(SIGN_OUT_PATH, sent.get(SEALED)?)
+        sso.web.open_from_web(SIGN_OUT_PATH, sent.get(SEALED)?)
     }
 }

@@ -11,7 +11,7 @@ use axum::middleware::Next;
 use axum::response::Response;
 use watchword_admin::AdminError;
 use watchword_api::{Authenticate, Operation};
-use watchword_auth::{Error, Logins};
+use watchword_auth::{Admission, Error};
 use watchword_base::connection_limit::ConnectionSlot;
 
 use super::problem;
@@ -28,11 +28,15 @@ static DOCUMENT: LazyLock<Bytes> = LazyLock::new(|| {
 });
 
 /// Passes a request on, unless it begins an authentication that the cluster has no room for.
-pub(crate) async fn shed(State(logins): State<Logins>, request: Request, next: Next) -> Response {
+pub(crate) async fn shed(
+    State(admission): State<Arc<Admission>>,
+    request: Request,
+    next: Next,
+) -> Response {
     let begins_sign_in = request.method() == Authenticate::DECLARATION.method
         && request.uri().path() == Authenticate::DECLARATION.path;
     // Polls and answers to challenges have other paths. A retry of this request can wait like a new one.
-    if !begins_sign_in || logins.admission.admit(|| false).is_ok() {
+    if !begins_sign_in || admission.admit(|| false).is_ok() {
         return next.run(request).await;
     }
     let slot = request.extensions().get::<Arc<ConnectionSlot>>().cloned();

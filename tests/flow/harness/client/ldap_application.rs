@@ -72,6 +72,7 @@ impl LdapApplication {
             let (id, revision) = found.expect("the client");
             match node
                 .logins
+                .binds()
                 .bind(BindRequest { peer, ..BindRequest::new(id, revision, name, typed.into()) })
                 .await
             {

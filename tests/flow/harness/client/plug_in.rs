@@ -118,7 +118,7 @@ fn escaped(text: &str) -> String {
 }
 
 async fn answer(node: Handles, request: Request<String>) -> PlugInReply {
-    let mut front = watchword_front_privacyidea::router(node.logins, node.admin);
+    let mut front = watchword_front_privacyidea::router(node.logins.transactions(), node.admin);
     let Ok(response) = front.call(request.map(Body::from)).await;
     let (head, body) = response.into_parts();
     let body = to_bytes(body, usize::MAX).await.expect("a body");

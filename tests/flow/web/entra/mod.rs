@@ -61,7 +61,7 @@ async fn assert_noted(at: &Scene, call: &Call, why: &str) {
     for node in at.nodes() {
         let notes = node.run(async |node| {
             let client = node.logins.look(|state| state.client_by_name("entra").map(|it| it.0));
-            node.logins.web_refusals.of(client.expect("the client"))
+            node.logins.web.refusals.of(client.expect("the client"))
         });
         details.extend(notes.await.into_iter().map(|(note, _)| note.detail));
     }

@@ -205,7 +205,7 @@ async fn assert_noted(at: &Scene, why: &str) {
     for node in at.nodes() {
         let notes = node.run(async |node| {
             let client = node.logins.look(|state| state.client_by_name("wiki").map(|it| it.0));
-            node.logins.web_refusals.of(client.expect("the client"))
+            node.logins.web.refusals.of(client.expect("the client"))
         });
         details.extend(notes.await.into_iter().map(|(note, _)| note.detail));
     }

@@ -155,7 +155,7 @@ async fn assert_noted(at: &Scene, words: &str) {
     for node in at.nodes() {
         let notes = node.run(async |node| {
             let wiki = node.logins.look(|state| state.client_by_name("wiki").map(|it| it.0));
-            node.logins.web_refusals.of(wiki.expect("the wiki"))
+            node.logins.web.refusals.of(wiki.expect("the wiki"))
         });
         details.extend(notes.await.into_iter().map(|(note, _)| note.detail));
     }

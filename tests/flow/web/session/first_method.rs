@@ -38,7 +38,8 @@ async fn invite(at: &Scene, name: &str, seconds: u64, mail: bool) -> String {
 
 async fn activate_app(at: &Scene, code: &str) -> Result<(), AppError> {
     let (code, key) = (code.to_owned(), [&[4][..], &[7; 64]].concat());
-    at.run(async move |node| node.logins.activate_app(&code, &key, "phone").await.map(drop)).await
+    at.run(async move |node| node.logins.prompts.activate_app(&code, &key, "phone").await.map(drop))
+        .await
 }
 
 fn code_in(mail: &str) -> String {

@@ -34,7 +34,8 @@ pub(crate) async fn secret_to_keep(
     let ClusterSightings { sightings, silent_nodes } = sightings(caller, name, &own).await;
     let behind = senders(&sightings, SecretAge::Previous);
     // After a restart, no sighting does not mean no request.
-    let has_watched = !behind.is_empty() || caller.logins.secret_uses.has_begun(id, until);
+    let has_watched =
+        !behind.is_empty() || caller.logins.observations.secret_uses.has_begun(id, until);
     let is_unused = senders(&sightings, SecretAge::Current).is_empty();
     if is_unused && has_watched && silent_nodes.is_empty() {
         Ok(SecretAge::Previous)
@@ -58,7 +59,7 @@ pub(crate) fn watch_secrets(caller: &Caller, name: &str, change: Option<&ClientP
         Some((id, client.previous_secret_until()?))
     });
     if let Some((id, until)) = replacement.filter(|_| keeps_old_secret(change)) {
-        caller.logins.secret_uses.begin(id, until);
+        caller.logins.observations.secret_uses.begin(id, until);
     }
 }
 

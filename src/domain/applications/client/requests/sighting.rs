@@ -79,17 +79,20 @@ pub(super) fn own_requests(caller: &Caller, name: &str) -> Vec<Sighting> {
     let (state, now) = (caller.cluster.state(), clock::monotonic());
     // This node may not know a new client yet. It has then seen nothing of it.
     let Some((id, client)) = state.client_by_name(name) else { return Vec::new() };
-    let stages = caller.logins.request_log.of(id).into_iter().map(|(stage, note)| Sighting {
-        seen: Seen::Stage(stage),
-        from: note.from.to_string(),
-        age: now.saturating_sub(note.at),
-        waited: note.waited,
-    });
-    let errors = caller.logins.recent_errors.with_ages().into_iter().filter_map(|(error, age)| {
-        let (seen, from) = concerning(&state, client, error)?;
-        Some(Sighting { seen, from: from.to_string(), age, waited: Duration::ZERO })
-    });
-    let refusals = client.web().into_iter().flat_map(|_| caller.logins.web_refusals.of(id));
+    let stages =
+        caller.logins.observations.request_log.of(id).into_iter().map(|(stage, note)| Sighting {
+            seen: Seen::Stage(stage),
+            from: note.from.to_string(),
+            age: now.saturating_sub(note.at),
+            waited: note.waited,
+        });
+    let errors = caller.logins.observations.recent_errors.with_ages().into_iter().filter_map(
+        |(error, age)| {
+            let (seen, from) = concerning(&state, client, error)?;
+            Some(Sighting { seen, from: from.to_string(), age, waited: Duration::ZERO })
+        },
+    );
+    let refusals = client.web().into_iter().flat_map(|_| caller.logins.web.refusals.of(id));
     let refusals = refusals.map(|(one, age)| Sighting {
         seen: Seen::WebRefused { detail: one.detail, is_own: one.client.is_some() },
         from: one.from,
@@ -97,14 +100,17 @@ pub(super) fn own_requests(caller: &Caller, name: &str) -> Vec<Sighting> {
         waited: Duration::ZERO,
     });
     let handshakes =
-        caller.logins.failed_handshakes.of(id).into_iter().map(|(one, age)| Sighting {
-            seen: Seen::HandshakeFailed { why: one.why, advice: one.advice.to_owned() },
-            from: one.from.to_string(),
-            age,
-            waited: Duration::ZERO,
+        caller.logins.observations.failed_handshakes.of(id).into_iter().map(|(one, age)| {
+            Sighting {
+                seen: Seen::HandshakeFailed { why: one.why, advice: one.advice.to_owned() },
+                from: one.from.to_string(),
+                age,
+                waited: Duration::ZERO,
+            }
         });
     let until = client.previous_secret_until().filter(|until| *until > clock::now());
-    let secrets = until.into_iter().flat_map(|until| caller.logins.secret_uses.of(id, until));
+    let secrets =
+        until.into_iter().flat_map(|until| caller.logins.observations.secret_uses.of(id, until));
     let secrets = secrets.map(|one| Sighting {
         seen: Seen::Secret(one.secret),
         from: one.from,

@@ -69,8 +69,8 @@ impl Handler<api::ShowHeadroom> for Nodes {
 
 /// How fast this node is. `None`: it takes no logins now, or cannot tell.
 pub async fn own_speed(caller: &Caller) -> Option<NodeSpeed> {
-    let logins = caller.logins.is_ready().then(|| caller.logins.clone())?;
-    off_thread(move || logins.speed()).await.ok()?
+    let logins = caller.logins.decider.is_ready().then(|| caller.logins.clone())?;
+    off_thread(move || logins.observations.speed()).await.ok()?
 }
 
 /// What the most demanding of the applications need. Without any, that is the portal.

@@ -24,7 +24,7 @@ pub fn deputy_gauges(caller: &Caller) -> Vec<(String, NodeId, Gauges)> {
             ("watchword_lease_objection_timestamp_seconds", seconds(lease.last_objection)),
         ];
         if deputy == caller.node() {
-            let waiting = caller.logins.deputy_status().waiting_logins;
+            let waiting = caller.logins.deputy.deputy_status().waiting_logins;
             gauges.push(("watchword_deputy_silent", (standing == LeaseState::Silent).into()));
             gauges.push(("watchword_deputy_waiting_logins", waiting as u64));
         }

@@ -113,7 +113,7 @@ impl Handler<api::ReclaimLeases> for Nodes {
 #[compiled_here]
 impl Handler<api::ResumeLease> for Nodes {
     async fn handle(&self, caller: &Caller, _: api::ResumeLease) -> Result<(), AdminError> {
-        caller.logins.confirm_resume().await.map_err(AdminError::Conflict)?;
+        caller.logins.deputy.confirm_resume().await.map_err(AdminError::Conflict)?;
         // The audit log is out of reach.
         let by = caller.cluster.look(|state| caller.caller_name(state));
         tracing::warn!(%by, "an administrator has confirmed that this deputy node may resume its lease");

@@ -28,7 +28,7 @@ pub fn leases(caller: &Caller, state: &State) -> LeasesView {
     let now = now(state);
     let view = |(deputy, lease): (NodeId, &Lease)| {
         let standing = standing(caller, state, deputy, lease);
-        let own = (deputy == caller.node()).then(|| caller.logins.deputy_status());
+        let own = (deputy == caller.node()).then(|| caller.logins.deputy.deputy_status());
         let current_terms = lease.terms.as_ref().filter(|_| !state.nodes().is_removed(deputy));
         let objection = lease.last_objection.filter(|time| now.ms_since(*time) < OBJECTION_MS);
         LeaseView {
@@ -76,7 +76,7 @@ pub(super) fn standing(caller: &Caller, state: &State, deputy: NodeId, lease: &L
 
 /// The standing of this node, if it is alone or should be.
 fn own_trouble(caller: &Caller, until: Option<Timestamp>) -> Option<Standing> {
-    let own = caller.logins.deputy_status();
+    let own = caller.logins.deputy.deputy_status();
     let state = match own.obstacle {
         Some(_) => LeaseState::Silent,
         None => own.alone.map(|_| LeaseState::Alone)?,
