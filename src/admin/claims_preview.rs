@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 
 use watchword_admin_kit::find::find_client;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, AccessVerdict, AccessView, ClaimType, ClaimsPreview, ClaimsQuery,
     PREVIEW_SCOPE_DEFAULT, PreviewClaim, PreviewNote, PreviewNoteCode, PreviewPart,
@@ -30,11 +30,7 @@ const NAME_ID: &str = "NameID";
 
 #[compiled_here]
 impl Handler<api::PreviewClaims> for Dispatcher {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::PreviewClaims,
-    ) -> Result<ClaimsPreview, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::PreviewClaims) -> Result<ClaimsPreview> {
         let admin = &self.admin(caller);
         let state = admin.state_for(api::PreviewClaims::NEEDS).await?;
         let (client, _) = find_client(&state, &op.name)?;
@@ -64,7 +60,7 @@ impl Handler<api::PreviewClaims> for Dispatcher {
     }
 }
 
-fn unsupported() -> Result<ClaimsPreview, AdminError> {
+fn unsupported() -> Result<ClaimsPreview> {
     invalid("claims can be previewed only for OpenID Connect, SAML and forward-auth applications")
 }
 
@@ -72,7 +68,7 @@ fn tokens(
     identity: Identity<'_>,
     client: &OidcClient,
     requested: Option<&str>,
-) -> Result<ClaimsPreview, AdminError> {
+) -> Result<ClaimsPreview> {
     let scope = granted_scope(client, requested.unwrap_or(PREVIEW_SCOPE_DEFAULT))?;
     let part = |kind: PreviewPartKind, scope: &str| {
         let claims = identity.claims(client, scope).into_iter();
@@ -112,7 +108,7 @@ fn tokens(
 }
 
 /// The scopes of a sign-in that has `requested` some. A mistyped one would give a wrong preview.
-fn granted_scope(client: &OidcClient, requested: &str) -> Result<String, AdminError> {
+fn granted_scope(client: &OidcClient, requested: &str) -> Result<String> {
     let mut scopes: Vec<_> = requested.split_whitespace().collect();
     if let Some(unknown) = scopes.iter().find(|scope| !OidcClient::SCOPES.contains(*scope)) {
         let known = OidcClient::SCOPES.join(", ");

@@ -1,7 +1,7 @@
 //! What the nodes know of one person: to hand it out, and to erase it.
 
 use watchword_admin_kit::access::session::sessions_of;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{
     self as api, AttemptQuery, AttemptView, AuditQuery, AuditView, EventQuery, PAGE_MAX,
     PersonalData,
@@ -17,11 +17,7 @@ use crate::{Admin, Dispatcher};
 
 #[compiled_here]
 impl Handler<api::ShowPersonalData> for Dispatcher {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowPersonalData,
-    ) -> Result<PersonalData, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowPersonalData) -> Result<PersonalData> {
         let admin = &self.admin(caller);
         let name = op.user.as_str();
         let state = admin.state_for(api::ShowPersonalData::NEEDS).await?;
@@ -60,7 +56,7 @@ impl Handler<api::ShowPersonalData> for Dispatcher {
 }
 
 impl Admin {
-    async fn all_attempts(&self, name: &str, events: bool) -> Result<Vec<AttemptView>, AdminError> {
+    async fn all_attempts(&self, name: &str, events: bool) -> Result<Vec<AttemptView>> {
         let (mut all, mut from) = (Vec::new(), 0);
         loop {
             let query = AttemptQuery {
@@ -77,7 +73,7 @@ impl Admin {
         }
     }
 
-    async fn all_changes(&self, name: &str) -> Result<Vec<AuditView>, AdminError> {
+    async fn all_changes(&self, name: &str) -> Result<Vec<AuditView>> {
         let (mut all, mut from) = (Vec::new(), 0);
         loop {
             let query = AuditQuery {

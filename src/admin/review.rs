@@ -6,7 +6,7 @@ use std::ops::{ControlFlow, Range};
 use watchword_admin_kit::find::find_user;
 use watchword_admin_kit::history::NodeHistory;
 use watchword_admin_kit::history::audit::{self, first_since};
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{
     self as api, AuditView, ChangeStatus, ManualStep, RevertResult, ReviewQuery, ReviewView,
     ReviewedAccount, ReviewedChange,
@@ -43,11 +43,7 @@ struct Reviewed {
 
 #[compiled_here]
 impl Handler<api::ReviewChanges> for Dispatcher {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ReviewChanges,
-    ) -> Result<ReviewView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ReviewChanges) -> Result<ReviewView> {
         let reviewed = review(&caller.history, &caller.context.actor, &op.query, None).await?;
         let Reviewed { state, suspect, period, findings, .. } = &reviewed;
         Ok(ReviewView {
@@ -67,11 +63,7 @@ impl Handler<api::ReviewChanges> for Dispatcher {
 
 #[compiled_here]
 impl Handler<api::RevertChanges> for Dispatcher {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::RevertChanges,
-    ) -> Result<Vec<RevertResult>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RevertChanges) -> Result<Vec<RevertResult>> {
         let admin = &self.admin(caller);
         let selected = BTreeSet::from_iter(op.body.changes);
         if selected.is_empty() {
@@ -120,7 +112,7 @@ impl Handler<api::RevertChanges> for Dispatcher {
 }
 
 impl Admin {
-    async fn revert(&self, finding: Finding) -> Result<(), AdminError> {
+    async fn revert(&self, finding: Finding) -> Result<()> {
         if let Some(planned) = finding.revocation {
             revoke_secrets(self, planned.secrets).await?;
         }
@@ -137,7 +129,7 @@ async fn review(
     reviewer: &Actor,
     query: &ReviewQuery,
     selected: Option<BTreeSet<u64>>,
-) -> Result<Reviewed, AdminError> {
+) -> Result<Reviewed> {
     let cluster = history.replica.cluster.clone();
     let state = history.replica.with_data_key(cluster.read_archived().await?)?;
     // What depends on a change may concern any user.
@@ -184,7 +176,7 @@ async fn review(
     reviewing.await.map_err(|_| AdminError::UnexpectedResult)?
 }
 
-fn suspect(state: &State, query: &ReviewQuery) -> Result<Suspect, AdminError> {
+fn suspect(state: &State, query: &ReviewQuery) -> Result<Suspect> {
     match (query.by.as_deref().map(str::trim), &query.key) {
         (Some(name), None) if !name.is_empty() => {
             // The log has the exact name of an application or a host's user, which a user may have, too.

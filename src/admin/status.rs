@@ -2,7 +2,7 @@
 
 use watchword_admin_kit::error::WAITING;
 use watchword_admin_kit::host::ldap_ports::ldap_listeners;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, AlertCode, StatusView};
 use watchword_base::compiled_here;
 use watchword_domain_applications::gateway::drill::running_drill;
@@ -16,7 +16,7 @@ use crate::{Admin, Dispatcher};
 
 #[compiled_here]
 impl Handler<api::ShowStatus> for Dispatcher {
-    async fn handle(&self, caller: &Caller, _: api::ShowStatus) -> Result<StatusView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ShowStatus) -> Result<StatusView> {
         let admin = &self.admin(caller);
         // These read all gateways, which health checks must not.
         let state = admin.cluster.state();

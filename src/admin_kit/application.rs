@@ -14,7 +14,7 @@ use watchword_core::login::access::gap::{Exception, Gap};
 use watchword_core::state::State;
 use watchword_core::user::strength::PasskeyModel;
 
-use crate::AdminError;
+use crate::{AdminError, Result};
 
 /// The kinds of exceptions that an application has, for its summary in lists.
 pub fn exception_kinds(state: &State, id: ClientId, client: &Client) -> Vec<Kind> {
@@ -88,9 +88,7 @@ pub fn kind_of(kind: &ClientKind) -> ClientType {
 
 /// Reads AAGUIDs, and ignores empty texts. They are sorted, so that another order is no change: a
 /// change ends remembered browsers.
-pub fn parse_models<'a>(
-    texts: impl Iterator<Item = &'a str>,
-) -> Result<Arc<[PasskeyModel]>, AdminError> {
+pub fn parse_models<'a>(texts: impl Iterator<Item = &'a str>) -> Result<Arc<[PasskeyModel]>> {
     let parse = |text: &str| {
         parse_aaguid(text).ok_or_else(|| {
             let reason = format!(
@@ -110,7 +108,7 @@ pub fn parse_models<'a>(
 /// Ignores blank texts, with which the command line clears the list.
 pub fn group_factors(
     texts: impl Iterator<Item = TextOf<GroupMethods>>,
-) -> Result<Arc<[GroupFactor]>, AdminError> {
+) -> Result<Arc<[GroupFactor]>> {
     let mut factors = Vec::<GroupFactor>::new();
     for text in texts.filter(|text| !text.as_str().trim().is_empty()) {
         let GroupMethods { group, methods } = text.parse()?;

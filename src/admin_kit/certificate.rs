@@ -13,7 +13,7 @@ use watchword_keys::certificate::{EapDefect, pem};
 use watchword_keys::tls::TrustTextError;
 use watchword_keys::{Owner, pki};
 
-use crate::{AdminError, Caller};
+use crate::{AdminError, Caller, Result};
 
 /// A [`Trust`] as the fields of a request.
 pub struct TrustFields {
@@ -67,7 +67,7 @@ pub fn eap_chain(state: &State) -> Vec<CertificateDer<'_>> {
 }
 
 /// The authority as the state holds it, and the same ready to sign.
-pub fn authority(caller: &Caller) -> Result<(Arc<Authority>, pki::Authority), AdminError> {
+pub fn authority(caller: &Caller) -> Result<(Arc<Authority>, pki::Authority)> {
     let state = caller.cluster.state();
     let authority = state.nodes().authority().ok_or(AdminError::NotFounded)?.clone();
     let key = caller.keys.open(Owner::AuthorityKey(authority.cluster), &authority.key)?;

@@ -11,7 +11,7 @@ use watchword_core::state::State;
 use watchword_directory::{BrowsedEntry, EntryKind, EntrySearch};
 
 use crate::find::find_directory;
-use crate::{AdminError, Caller};
+use crate::{AdminError, Caller, Result};
 
 /// The one group or unit that an administrator means by `typed`: a name, a path, a distinguished
 /// name or an id.
@@ -21,7 +21,7 @@ pub async fn find_entry(
     id: DirectoryId,
     kind: DirectoryEntryKind,
     typed: &str,
-) -> Result<DirectoryEntry, AdminError> {
+) -> Result<DirectoryEntry> {
     let typed = typed.trim();
     let exact = match typed.replace('-', "").parse::<ObjectId>() {
         Ok(object) => Some(EntrySearch::Id(object)),
@@ -65,7 +65,7 @@ pub async fn browse(
     id: DirectoryId,
     kind: DirectoryEntryKind,
     search: EntrySearch<'_>,
-) -> Result<Vec<DirectoryEntry>, AdminError> {
+) -> Result<Vec<DirectoryEntry>> {
     let directory = directory(state, id)?;
     ldap_of(directory)?;
     let class = match kind {
@@ -86,7 +86,7 @@ pub fn uuid(id: ObjectId) -> String {
     id.to_uuid()
 }
 
-pub fn directory(state: &State, id: DirectoryId) -> Result<&Directory, AdminError> {
+pub fn directory(state: &State, id: DirectoryId) -> Result<&Directory> {
     let directory = state.directory(id).ok_or(Refusal::DirectoryUnknown)?;
     Ok(directory.as_ref())
 }
@@ -100,10 +100,7 @@ pub fn cannot_search(directory: &Directory) -> AdminError {
 }
 
 /// Looks up the directories that `text` names.
-pub fn resolve_first_factor(
-    state: &State,
-    text: &TextOf<PasswordSources>,
-) -> Result<FirstFactor, AdminError> {
+pub fn resolve_first_factor(state: &State, text: &TextOf<PasswordSources>) -> Result<FirstFactor> {
     let Ok(PasswordSources(named)) = text.parse();
     if named.is_empty() {
         return Ok(FirstFactor::None);
@@ -166,7 +163,7 @@ pub fn first_factor_text(state: &State, first: &FirstFactor) -> TextOf<PasswordS
 }
 
 /// The settings of a directory that must be one of LDAP.
-pub fn ldap_of(directory: &Directory) -> Result<&Ldap, AdminError> {
+pub fn ldap_of(directory: &Directory) -> Result<&Ldap> {
     match &directory.kind {
         DirectoryKind::Ldap(ldap) => Ok(ldap),
         DirectoryKind::Radius(_) | DirectoryKind::Winbind(_) => Err(AdminError::invalid(format!(

@@ -16,6 +16,9 @@ use watchword_core::{Applied, Refusal};
 use watchword_keys::KeyError;
 use watchword_keys::pki::PkiError;
 
+/// The result of an operation, or of a part of one.
+pub type Result<T, E = AdminError> = std::result::Result<T, E>;
+
 /// Why something was not done. Nothing was changed, unless the outcome is unknown.
 #[derive(Debug, thiserror::Error)]
 pub enum AdminError {
@@ -303,7 +306,7 @@ fn refused_field(refusal: &Refusal) -> Option<&'static str> {
     })
 }
 
-pub fn done(applied: Applied) -> Result<(), AdminError> {
+pub fn done(applied: Applied) -> Result<()> {
     match applied {
         Applied::Done => Ok(()),
         Applied::Refused(refusal) => Err(refusal.into()),

@@ -11,11 +11,11 @@ use watchword_core::user::UserEntry;
 use watchword_core::user::name::NameError;
 use watchword_core::user::name_index::FullName;
 
-use crate::AdminError;
+use crate::{AdminError, Result};
 
 /// The user called `name`, in any spelling. A sign-in may find a user under a domain that is not known
 /// to be theirs. An administrator must not change somebody else by it.
-pub fn find_user<'a>(state: &'a State, name: &str) -> Result<UserEntry<'a>, AdminError> {
+pub fn find_user<'a>(state: &'a State, name: &str) -> Result<UserEntry<'a>> {
     let unknown = || AdminError::NotFound { what: "user", name: name.to_owned() };
     let whole = FullName::canonical(name)?;
     let found = match state.find_user(name) {
@@ -34,10 +34,7 @@ pub fn find_user<'a>(state: &'a State, name: &str) -> Result<UserEntry<'a>, Admi
     Ok((id, state.user(id).ok_or_else(unknown)?))
 }
 
-pub fn find_source<'a>(
-    state: &'a State,
-    name: &str,
-) -> Result<(SourceId, &'a Arc<SyncSource>), AdminError> {
+pub fn find_source<'a>(state: &'a State, name: &str) -> Result<(SourceId, &'a Arc<SyncSource>)> {
     state
         .source_by_name(name)
         .ok_or_else(|| AdminError::NotFound { what: "sync source", name: name.to_owned() })
@@ -46,13 +43,13 @@ pub fn find_source<'a>(
 pub fn find_directory<'a>(
     state: &'a State,
     name: &str,
-) -> Result<(DirectoryId, &'a Arc<Directory>), AdminError> {
+) -> Result<(DirectoryId, &'a Arc<Directory>)> {
     state
         .directory_by_name(name)
         .ok_or_else(|| AdminError::NotFound { what: "directory", name: name.to_owned() })
 }
 
-pub fn find_client<'a>(state: &'a State, name: &str) -> Result<(ClientId, &'a Client), AdminError> {
+pub fn find_client<'a>(state: &'a State, name: &str) -> Result<(ClientId, &'a Client)> {
     state
         .client_by_name(name)
         .ok_or_else(|| AdminError::NotFound { what: "application", name: name.to_owned() })

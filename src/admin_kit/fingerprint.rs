@@ -22,8 +22,7 @@ use watchword_core::user::import::Fingerprint;
 use watchword_core::{Refusal, State};
 use watchword_keys::{FingerprintKey, KeyError, Keyring, Owner};
 
-use crate::LeaderTask;
-use crate::{AdminError, Replica};
+use crate::{AdminError, LeaderTask, Replica, Result};
 
 /// How often the leader looks for secrets without a fingerprint.
 const LOOK: Duration = Duration::from_secs(5);
@@ -60,7 +59,7 @@ impl LeaderTask for Fingerprinter {
     const INTERVAL: Duration = LOOK;
     const FAILURE: &str = "cannot fingerprint secrets; will retry";
 
-    async fn step(&mut self) -> Result<(), AdminError> {
+    async fn step(&mut self) -> Result<()> {
         self.catch_up().await
     }
 }
@@ -71,7 +70,7 @@ impl Fingerprinter {
     }
 
     /// Returns when every secret has its fingerprint. That takes time only just after an upgrade.
-    pub async fn catch_up(&self) -> Result<(), AdminError> {
+    pub async fn catch_up(&self) -> Result<()> {
         if self.replica.cluster.look(State::missing_fingerprints).is_none() {
             return Ok(());
         }
@@ -156,7 +155,7 @@ impl Fingerprinter {
         key: &[u8],
         algorithm: Algorithm,
         revives: bool,
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         if self.token_with(state, key, algorithm)?.is_some() && !Mutant::ReviveSecrets.is_active() {
             return Err(Refusal::TokenKeyTaken.into());
         }

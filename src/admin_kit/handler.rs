@@ -12,10 +12,10 @@ use watchword_api::wire::AnswerFormat;
 use watchword_api::{Declaration, Operation};
 use watchword_base::compiled_here;
 
-use crate::{AdminError, Caller, Repetition};
+use crate::{AdminError, Caller, Repetition, Result};
 
 /// An operation that is being carried out.
-pub type Pending<'a, Answer> = BoxFuture<'a, Result<Answer, AdminError>>;
+pub type Pending<'a, Answer> = BoxFuture<'a, Result<Answer>>;
 
 /// A service that carries out the operation `O`. Call it by [`Caller::call`], which checks the permission first.
 ///
@@ -71,7 +71,7 @@ impl Caller {
     pub(crate) async fn call_any(
         &self,
         operation: Box<dyn AnyOperation + '_>,
-    ) -> Result<AnyAnswer, AdminError> {
+    ) -> Result<AnyAnswer> {
         let declaration = operation.declaration();
         self.authorize(&declaration)?;
         if self.reads_last_state() {
@@ -163,7 +163,7 @@ impl AnyAnswer {
         Self(Box::new(answer))
     }
 
-    fn into_typed<Answer: Any>(self) -> Result<Answer, AdminError> {
+    fn into_typed<Answer: Any>(self) -> Result<Answer> {
         match self.0.downcast() {
             Ok(answer) => Ok(*answer),
             Err(_) => Err(AdminError::UnexpectedResult),

@@ -32,7 +32,7 @@ pub mod validation_hint;
 
 pub use caller::Caller;
 pub use caller::actor_context::ActorContext;
-pub use error::AdminError;
+pub use error::{AdminError, Result};
 pub use handler::{Handler, Pending};
 pub use leader_task::LeaderTask;
 pub use repetition::Repetition;

@@ -12,8 +12,8 @@ use watchword_core::node::NodeId;
 use watchword_core::state::State;
 use watchword_keys::Keyring;
 
-use crate::AdminError;
 use crate::error::done;
+use crate::{AdminError, Result};
 
 /// How often a change is proposed whose fate is unknown.
 const PROPOSALS_MAX: usize = 4;
@@ -40,7 +40,7 @@ impl Replica {
     }
 
     /// A state that has everything that was committed before this call.
-    pub async fn state(&self) -> Result<State, AdminError> {
+    pub async fn state(&self) -> Result<State> {
         let caught_up = if self.logins.decider.lacks_cluster() {
             Err(ReadError::NoQuorum)
         } else {
@@ -51,19 +51,19 @@ impl Replica {
     }
 
     /// Makes sure that this node seals with the current key. For functions that need no state.
-    pub async fn follow_data_key(&self) -> Result<(), AdminError> {
+    pub async fn follow_data_key(&self) -> Result<()> {
         self.state().await.map(drop)
     }
 
     /// Returns `state`, after it has made this node seal with the current key of that state.
-    pub fn with_data_key(&self, state: State) -> Result<State, AdminError> {
+    pub fn with_data_key(&self, state: State) -> Result<State> {
         // The state machine would refuse a secret that is sealed under an earlier key.
         self.keys.follow(state.data_keys())?;
         Ok(state)
     }
 
     /// Makes a change that nobody asks for, or whose permission needs no check.
-    pub async fn propose_alone(&self, command: Command) -> Result<(), AdminError> {
+    pub async fn propose_alone(&self, command: Command) -> Result<()> {
         done(self.until_known(false, || self.cluster.propose(command.clone())).await?)
     }
 
@@ -73,7 +73,7 @@ impl Replica {
         &self,
         is_signed: bool,
         propose: impl Fn() -> F,
-    ) -> Result<T, AdminError> {
+    ) -> Result<T> {
         if self.logins.decider.lacks_cluster() {
             return Err(ProposeError::NoLeader.into());
         }

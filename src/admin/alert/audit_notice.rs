@@ -8,9 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use watchword_admin_kit::LeaderTask;
 use watchword_admin_kit::history::audit;
-use watchword_admin_kit::{AdminError, Replica};
+use watchword_admin_kit::{AdminError, LeaderTask, Replica, Result};
 use watchword_api::AuditView;
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
@@ -55,7 +54,7 @@ impl LeaderTask for NoticeSender {
     const INTERVAL: Duration = CHECK_INTERVAL;
     const FAILURE: &str = "cannot send notices of changes; will retry";
 
-    async fn step(&mut self) -> Result<(), AdminError> {
+    async fn step(&mut self) -> Result<()> {
         if self.has_notices() {
             return self.send_all().await;
         }
@@ -80,7 +79,7 @@ impl NoticeSender {
         self.replica.cluster.look(|state| state.audit_notices().next().is_some())
     }
 
-    async fn send_all(&mut self) -> Result<(), AdminError> {
+    async fn send_all(&mut self) -> Result<()> {
         let state = self.replica.cluster.read_archived().await?;
         let now = tokio::time::Instant::now();
         let mut due = self.backlogs(&state);
@@ -174,7 +173,7 @@ impl NoticeSender {
     }
 
     /// `None`: it was erased.
-    async fn entry(&self, state: &State, number: u64) -> Result<Option<AuditView>, AdminError> {
+    async fn entry(&self, state: &State, number: u64) -> Result<Option<AuditView>> {
         let cluster = self.replica.cluster.clone();
         let visibility = Visibility::of(state).with_any_time();
         let reading = off_thread(move || {

@@ -4,9 +4,7 @@
 use std::time::Duration;
 
 use tokio::time::sleep;
-use watchword_admin_kit::AdminError;
-use watchword_admin_kit::Caller;
-use watchword_admin_kit::LeaderTask;
+use watchword_admin_kit::{Caller, LeaderTask, Result};
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_core::provider::WebhookFormat;
@@ -25,7 +23,7 @@ impl LeaderTask for Heartbeat {
     const INTERVAL: Duration = IDLE;
     const FAILURE: &str = "cannot send the heartbeat";
 
-    async fn step(&mut self) -> Result<(), AdminError> {
+    async fn step(&mut self) -> Result<()> {
         let caller = &self.caller;
         let url = caller.cluster.look(|state| state.settings().alert_heartbeat_url());
         // The fresh read proves that a quorum follows this leader.

@@ -17,7 +17,7 @@ mod this_node;
 use std::collections::BTreeMap;
 
 use watchword_admin_kit::history::statistics::by_hour::{HOUR_MS, HourlyCounts};
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{
     self as api, AlertCode, AlertKind, AlertView, LeaseState, LeaseView, StatusView,
 };
@@ -57,11 +57,7 @@ const DISK_SLOW_MS: u64 = 1_000;
 
 #[compiled_here]
 impl Handler<api::ListAlerts> for Dispatcher {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListAlerts,
-    ) -> Result<Vec<AlertView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListAlerts) -> Result<Vec<AlertView>> {
         let admin = &self.admin(caller);
         // Both wait for other nodes, so they wait together.
         let known = admin.cluster.state();
@@ -73,11 +69,7 @@ impl Handler<api::ListAlerts> for Dispatcher {
 
 impl Admin {
     /// The alerts that the caller may see, given the `statuses` of the nodes.
-    async fn alerts(
-        &self,
-        state: State,
-        statuses: Vec<StatusView>,
-    ) -> Result<Vec<AlertView>, AdminError> {
+    async fn alerts(&self, state: State, statuses: Vec<StatusView>) -> Result<Vec<AlertView>> {
         let sees_nodes = state.check_some(&self.context.actor, Permission::SeeNodes).is_ok();
         let mut alerts = self.alerts_of_nodes(&state, statuses);
         alerts.extend(renewal_alert(&state));

@@ -7,7 +7,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use futures::future::join_all;
 use serde_json::json;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, AlertCode, ProviderReport};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
@@ -81,11 +81,7 @@ impl Recipient {
 
 #[compiled_here]
 impl Handler<api::TestAlerts> for Dispatcher {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::TestAlerts,
-    ) -> Result<Vec<ProviderReport>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::TestAlerts) -> Result<Vec<ProviderReport>> {
         let admin = &self.admin(caller);
         let state = admin.state_for(api::TestAlerts::NEEDS).await?;
         let alert = test_alert(admin);

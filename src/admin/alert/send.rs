@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use tokio::task::{JoinError, JoinSet};
 use tokio::time::{MissedTickBehavior, timeout};
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::AlertView;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
@@ -152,7 +152,7 @@ impl AlertSender {
         self.admin.services.alert_gauges.set(&active, self.leads);
     }
 
-    async fn find_alerts(&mut self) -> Result<Finding, AdminError> {
+    async fn find_alerts(&mut self) -> Result<Finding> {
         let admin = &self.admin;
         // A fresh read at each check would be a good part of an idle node's traffic.
         let status = admin.cluster.status();

@@ -10,7 +10,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::wire::read_json;
 use watchword_api::{FieldView, InvalidRequest, STORED_SECRET};
 use watchword_core::sha256::sha256;
@@ -19,14 +19,14 @@ use watchword_core::sha256::sha256;
 const DIGEST: &str = "\0digest";
 
 /// `fields` without those that are absent.
-pub(super) fn of(fields: &impl Serialize) -> Result<Value, AdminError> {
+pub(super) fn of(fields: &impl Serialize) -> Result<Value> {
     let mut value = serde_json::to_value(fields).map_err(|_| AdminError::UnexpectedResult)?;
     prune(&mut value, &Value::is_null);
     Ok(value)
 }
 
 /// Reads a record as strictly as the body of a request.
-pub(super) fn read<T: DeserializeOwned + JsonSchema>(record: &Value) -> Result<T, AdminError> {
+pub(super) fn read<T: DeserializeOwned + JsonSchema>(record: &Value) -> Result<T> {
     read_json(record.to_string().as_bytes()).map_err(|error| {
         let reason = error.reason.trim_start_matches("invalid request body: ");
         // That position is in a text which the caller has never seen.
@@ -40,7 +40,7 @@ pub(super) fn read<T: DeserializeOwned + JsonSchema>(record: &Value) -> Result<T
 pub(super) fn read_named<T: DeserializeOwned + JsonSchema>(
     name: &str,
     record: &Value,
-) -> Result<T, AdminError> {
+) -> Result<T> {
     let mut fields: Map<String, Value> = read(record)?;
     if fields.insert("name".to_owned(), name.into()).is_some() {
         return Err(AdminError::field("name", "unknown field `name`; the name is in the heading"));
@@ -150,7 +150,7 @@ pub(super) fn matches(wanted: &Value, stored: &Value) -> bool {
 }
 
 /// `wanted` without the fields that keep a secret of `stored`: an edit keeps what it leaves out.
-pub(super) fn without_kept(wanted: Value, stored: &Value) -> Result<Value, AdminError> {
+pub(super) fn without_kept(wanted: Value, stored: &Value) -> Result<Value> {
     let Value::Object(fields) = wanted else { return Ok(wanted) };
     let mut rest = Map::new();
     for (name, value) in fields {

@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use data_encoding::HEXLOWER;
 use serde_json::Value;
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::find::find_user;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::ConfigurationSpec;
 use watchword_core::command::Binding;
 use watchword_core::group::Group;
@@ -82,7 +82,7 @@ impl Resolved {
         state: &State,
         dictionary: &Dictionary,
         mut wanted: ConfigurationSpec,
-    ) -> Result<Self, AdminError> {
+    ) -> Result<Self> {
         let mut resolver = Resolver {
             state,
             declared: BTreeMap::new(),
@@ -149,11 +149,7 @@ impl Resolved {
 
 impl Resolver<'_> {
     /// Takes the `id` fields out of `records`, and notes those that are not void.
-    fn take_ids(
-        &mut self,
-        section: Section,
-        records: &mut BTreeMap<String, Value>,
-    ) -> Result<(), AdminError> {
+    fn take_ids(&mut self, section: Section, records: &mut BTreeMap<String, Value>) -> Result<()> {
         for (name, record) in records.iter_mut() {
             let Some(text) = document::take(record, "", ID_FIELD) else { continue };
             let bytes = text.as_str().and_then(|it| HEXLOWER.decode(it.as_bytes()).ok());

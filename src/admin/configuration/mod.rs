@@ -16,7 +16,7 @@ mod widening;
 
 use watchword_admin_kit::caller::draft::FileRecords;
 use watchword_admin_kit::caller::owner::Transition;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, Configuration, ConfigurationExport, ConfigurationPlan};
 use watchword_base::compiled_here;
 use watchword_domain_applications::client::dictionary::names;
@@ -34,7 +34,7 @@ impl Handler<api::ExportConfiguration> for Dispatcher {
         &self,
         caller: &Caller,
         _: api::ExportConfiguration,
-    ) -> Result<ConfigurationExport, AdminError> {
+    ) -> Result<ConfigurationExport> {
         let state = caller.state_for(api::ExportConfiguration::NEEDS).await?;
         let records = Records { keys: &caller.keys, dictionary: &*names(&state)?, state };
         let (mut configuration, mut omitted) = (Configuration::new(), Vec::new());
@@ -64,7 +64,7 @@ impl Handler<api::ApplyConfiguration> for Dispatcher {
         &self,
         caller: &Caller,
         op: api::ApplyConfiguration,
-    ) -> Result<ConfigurationPlan, AdminError> {
+    ) -> Result<ConfigurationPlan> {
         let admin = &self.admin(caller);
         admin.fingerprinter.catch_up().await?;
         let before = admin.state_for(api::ApplyConfiguration::NEEDS).await?;

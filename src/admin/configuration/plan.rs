@@ -6,9 +6,9 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::caller::draft::Draft;
 use watchword_admin_kit::group::name_check::group_not_found;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{
     Configuration, ConfigurationAction, ConfigurationChange, ConfigurationPlan,
     ConfigurationRecord, ConfigurationSpec, FurtherError, InvalidRequest,
@@ -49,7 +49,7 @@ struct Step<'a> {
 }
 
 impl Planner<'_> {
-    pub(super) async fn plan(&self) -> Result<Planned, AdminError> {
+    pub(super) async fn plan(&self) -> Result<Planned> {
         let ConfigurationSpec { ref configuration, delete, .. } = *self.wanted;
         let mut errors = Vec::new();
         let mut pending = self.listed(configuration, &mut errors);
@@ -148,10 +148,7 @@ impl Planner<'_> {
     }
 
     /// Makes a step, whole or not at all. `None`: it changes nothing.
-    async fn attempt(
-        &self,
-        step: &Step<'_>,
-    ) -> Result<Option<(ConfigurationChange, Vec<Event>)>, AdminError> {
+    async fn attempt(&self, step: &Step<'_>) -> Result<Option<(ConfigurationChange, Vec<Event>)>> {
         // A long plan must not keep sign-ins waiting.
         tokio::task::yield_now().await;
         let savepoint = self.draft.savepoint();
@@ -167,7 +164,7 @@ impl Planner<'_> {
         &self,
         step: &Step<'_>,
         before: &Records<'_>,
-    ) -> Result<Option<ConfigurationChange>, AdminError> {
+    ) -> Result<Option<ConfigurationChange>> {
         let Step { section, ref name, given } = *step;
         match given {
             Some(given) => self.admin.put_record(before, section, name, given).await?,
@@ -197,12 +194,7 @@ impl Planner<'_> {
 
     /// Some operations create the groups that they name. In a file, an unknown name is a typo, which
     /// could drop a group's MFA rule. Only sync rules are meant to bring new groups.
-    fn check_new_groups(
-        &self,
-        step: &Step<'_>,
-        before: &State,
-        after: &State,
-    ) -> Result<(), AdminError> {
+    fn check_new_groups(&self, step: &Step<'_>, before: &State, after: &State) -> Result<()> {
         let adds_own =
             step.section == Section::Groups && before.group_by_name(&step.name).is_none();
         let expected = before.group_count() + usize::from(adds_own);
@@ -222,7 +214,7 @@ impl Planner<'_> {
 }
 
 /// One error that lists all `errors`. One that no edit of the file would fix comes alone.
-pub(super) fn all_at_once(errors: Vec<AdminError>) -> Result<(), AdminError> {
+pub(super) fn all_at_once(errors: Vec<AdminError>) -> Result<()> {
     let of_file =
         |error| if let AdminError::Invalid(invalid) = error { Ok(invalid) } else { Err(error) };
     let mut all = errors.into_iter().map(of_file).collect::<Result<Vec<_>, _>>()?.into_iter();

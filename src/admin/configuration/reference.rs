@@ -1,7 +1,7 @@
 //! Finds the places in a record at which it names groups, and those at which nothing would mean everybody.
 
 use serde_json::Value;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_domain_applications::client::reply_rule::{join_rule, split_rule};
 use watchword_radius::dictionary::Dictionary;
 
@@ -72,7 +72,7 @@ fn rules_of(section: Section, record: &mut Value) -> Vec<&mut Value> {
 }
 
 /// Refuses an empty value that would mean everybody. A template or an edit leaves it behind by mistake.
-pub(super) fn check_scopes(section: Section, record: &Value) -> Result<(), AdminError> {
+pub(super) fn check_scopes(section: Section, record: &Value) -> Result<()> {
     let scopes: &[(&str, &str)] = match section {
         Section::Groups | Section::Administrators => &[("roles/*/groups", "all users")],
         Section::Keys => &[("groups", "all users")],

@@ -4,7 +4,7 @@
 
 use data_encoding::HEXLOWER;
 use serde_json::json;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{ConfigurationChange, ConfigurationPlan, ConfigurationSpec};
 use watchword_core::mutant::Mutant;
 
@@ -16,7 +16,7 @@ pub(super) fn digest(
     before: &Records<'_>,
     wanted: &ConfigurationSpec,
     changes: &[ConfigurationChange],
-) -> Result<String, AdminError> {
+) -> Result<String> {
     let mut parts = vec![json!([wanted.configuration, wanted.delete, wanted.overwrite])];
     for ConfigurationChange { action, record, widens_access, .. } in changes {
         let stored = before.full(Section::named(&record.section)?, &record.name)?;
@@ -27,10 +27,7 @@ pub(super) fn digest(
 }
 
 /// Refuses another plan than the one that `wanted` names.
-pub(super) fn check(
-    wanted: &ConfigurationSpec,
-    plan: &ConfigurationPlan,
-) -> Result<(), AdminError> {
+pub(super) fn check(wanted: &ConfigurationSpec, plan: &ConfigurationPlan) -> Result<()> {
     let is_approved = wanted.plan.as_ref().is_none_or(|approved| *approved == plan.digest);
     if is_approved || Mutant::ReapplyFile.is_active() {
         return Ok(());

@@ -1,7 +1,7 @@
 //! What the commands that change one record would also tell, and a list of changed fields does not.
 
 use serde_json::Value;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_admin_kit::caller::owner::Transition;
 use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::group::empty_groups;
@@ -63,7 +63,7 @@ pub(super) async fn of_applications(
     Transition { before, after }: &Transition,
     configuration: &Configuration,
     changes: &[ConfigurationChange],
-) -> Result<Vec<String>, AdminError> {
+) -> Result<Vec<String>> {
     let (mut warnings, listed) = (Vec::new(), configuration.get(Section::Applications.name()));
     for name in listed.into_iter().flat_map(|records| records.keys()) {
         let until = after.client_by_name(name).and_then(|(_, it)| it.previous_secret_until());

@@ -1,7 +1,7 @@
 //! Says how a planned change widens access, so that a reviewer sees it among many changes.
 
 use ipnet::IpNet;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_admin_kit::caller::owner::Transition;
 use watchword_admin_kit::find::find_user;
 use watchword_api::{ConfigurationAction, ConfigurationChange};
@@ -25,10 +25,7 @@ fn finding(holds: bool, how: &'static str, fields: &'static [&'static str]) -> F
     Finding { holds, how, fields }
 }
 
-pub(super) fn of(
-    transition: &Transition,
-    change: &ConfigurationChange,
-) -> Result<Vec<String>, AdminError> {
+pub(super) fn of(transition: &Transition, change: &ConfigurationChange) -> Result<Vec<String>> {
     let holding = findings(transition, change)?.into_iter().filter(|finding| finding.holds);
     Ok(holding.map(|finding| finding.how.to_owned()).collect())
 }
@@ -37,7 +34,7 @@ pub(super) fn of(
 pub(super) fn findings(
     Transition { before, after }: &Transition,
     change: &ConfigurationChange,
-) -> Result<Vec<Finding>, AdminError> {
+) -> Result<Vec<Finding>> {
     let name = change.record.name.as_str();
     let is_new = change.action == ConfigurationAction::Create;
     let stays = change.action != ConfigurationAction::Delete;

@@ -5,7 +5,7 @@
 
 use std::ops::ControlFlow;
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_admin_kit::history::statistics::StatisticsCache;
 use watchword_admin_kit::history::statistics::change_index::ChangeFilter;
 use watchword_admin_kit::history::{NodeHistory, audit};
@@ -44,9 +44,7 @@ pub(super) struct Changes {
 }
 
 /// `None`: this node has not read its whole archive yet.
-pub(super) async fn changes_that_open_gaps(
-    history: &NodeHistory,
-) -> Result<Option<Vec<Changes>>, AdminError> {
+pub(super) async fn changes_that_open_gaps(history: &NodeHistory) -> Result<Option<Vec<Changes>>> {
     history
         .with_statistics(|statistics| {
             let all = [RULES, EXEMPTIONS, BYPASSES, PASSES, INVITATIONS, SETTINGS];

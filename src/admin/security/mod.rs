@@ -10,7 +10,7 @@ use watchword_admin_kit::history::NodeHistory;
 use watchword_admin_kit::history::statistics::by_hour::HourlyCounts;
 use watchword_admin_kit::search::covered;
 use watchword_admin_kit::search::index::SearchIndex;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, Proportion, SECURITY_CHECK_DAYS, SecurityReport};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
@@ -42,11 +42,7 @@ struct Check {
 
 #[compiled_here]
 impl Handler<api::CheckSecurity> for Dispatcher {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::CheckSecurity,
-    ) -> Result<SecurityReport, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::CheckSecurity) -> Result<SecurityReport> {
         let mut state = caller.state_for(api::CheckSecurity::NEEDS).await?;
         let now = clock::now().max(state.time());
         let check = Check { state: state.clone(), actor: caller.context.actor.clone(), now };
@@ -81,7 +77,7 @@ async fn gap_usage(
     history: &NodeHistory,
     check: &Check,
     index: &SearchIndex,
-) -> Result<Option<Usage>, AdminError> {
+) -> Result<Option<Usage>> {
     if !check.may(Permission::SeeLogins) {
         return Ok(None);
     }

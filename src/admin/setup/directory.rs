@@ -2,7 +2,7 @@
 
 use watchword_admin_kit::directory::first_factor_text;
 use watchword_admin_kit::find::{find_client, find_directory};
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, ClientEdit, PolicyChange};
 use watchword_base::compiled_here;
 use watchword_core::client::{CONSOLE_NAME, FirstFactor, PORTAL_NAME, Source};
@@ -13,11 +13,7 @@ use crate::Dispatcher;
 /// The directory comes last. So a local password still works while the directory is down.
 #[compiled_here]
 impl Handler<api::UseDirectoryForSignIn> for Dispatcher {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::UseDirectoryForSignIn,
-    ) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::UseDirectoryForSignIn) -> Result<()> {
         let state = caller.state_for(api::UseDirectoryForSignIn::NEEDS).await?;
         let (id, _) = find_directory(&state, &op.name)?;
         for name in [PORTAL_NAME, CONSOLE_NAME] {

@@ -6,7 +6,7 @@
 use data_encoding::BASE32_NOPAD;
 use watchword_admin_kit::access::digest;
 use watchword_admin_kit::find::find_user;
-use watchword_admin_kit::{ActorContext, AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{ActorContext, AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{
     self as api, DeviceKind, DeviceSpec, FirstOwnerSpec, FirstOwnerView, OwnerDraft, OwnerLinkView,
     UserSpec, parse_key,
@@ -29,11 +29,7 @@ const SECRET_BYTES: usize = 20;
 
 #[compiled_here]
 impl Handler<api::AddOwnerLink> for Dispatcher {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::AddOwnerLink,
-    ) -> Result<OwnerLinkView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::AddOwnerLink) -> Result<OwnerLinkView> {
         let code = BASE32_NOPAD.encode(&caller.draw::<SECRET_BYTES>()?).to_ascii_lowercase();
         caller.propose(AddOwnerLink { digest: digest(&code) }.into()).await?;
         let link = caller.state().await?.setup().link.ok_or(Refusal::OwnerLinkUnknown)?;
@@ -44,22 +40,14 @@ impl Handler<api::AddOwnerLink> for Dispatcher {
 /// The console's sign-in page asks this, so it must not wait for other nodes.
 #[compiled_here]
 impl Handler<api::ShowFirstOwner> for Dispatcher {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ShowFirstOwner,
-    ) -> Result<FirstOwnerView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ShowFirstOwner) -> Result<FirstOwnerView> {
         Ok(FirstOwnerView { exists: caller.cluster.look(State::has_owner) })
     }
 }
 
 #[compiled_here]
 impl Handler<api::DraftFirstOwner> for Dispatcher {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::DraftFirstOwner,
-    ) -> Result<OwnerDraft, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::DraftFirstOwner) -> Result<OwnerDraft> {
         let state = caller.state().await?;
         state.check_owner_link(&digest(&op.body.code), clock::now())?;
         let key = match &op.body.key {
@@ -81,7 +69,7 @@ impl Handler<api::DraftFirstOwner> for Dispatcher {
 
 #[compiled_here]
 impl Handler<api::AddFirstOwner> for Dispatcher {
-    async fn handle(&self, caller: &Caller, op: api::AddFirstOwner) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddFirstOwner) -> Result<()> {
         let admin = &self.admin(caller);
         let spec = op.body;
         // The holder of the link has no rights yet, so the node acts, for that address.
@@ -103,7 +91,7 @@ impl Handler<api::AddFirstOwner> for Dispatcher {
 }
 
 impl Admin {
-    async fn add_first_owner(&self, spec: &FirstOwnerSpec) -> Result<(), AdminError> {
+    async fn add_first_owner(&self, spec: &FirstOwnerSpec) -> Result<()> {
         let (state, digest) = (self.state().await?, digest(&spec.code));
         // Before the password is hashed, which strangers must not cause.
         state.check_owner_link(&digest, clock::now())?;
@@ -127,7 +115,7 @@ impl Admin {
     }
 
     /// Whether the user of `spec` exists, and has its key. Nobody else has seen that key.
-    async fn has_made_owner(&self, spec: &FirstOwnerSpec) -> Result<bool, AdminError> {
+    async fn has_made_owner(&self, spec: &FirstOwnerSpec) -> Result<bool> {
         let state = self.state().await?;
         let Ok((id, user)) = find_user(&state, &spec.username) else { return Ok(false) };
         // A stranger must not learn that the name exists, so a malformed key is no other answer.
@@ -160,12 +148,7 @@ fn token_of(spec: &FirstOwnerSpec) -> DeviceSpec {
 }
 
 /// Checks that the app has the key. This does not use the passcode up: the sign-in that follows does.
-fn check_passcode(
-    state: &State,
-    token: &DeviceSpec,
-    key: &[u8],
-    typed: &str,
-) -> Result<(), AdminError> {
+fn check_passcode(state: &State, token: &DeviceSpec, key: &[u8], typed: &str) -> Result<()> {
     let generator = Generator::new(key, token.algorithm, token.digits);
     let window = u32::try_from(state.settings().totp_window_steps()).unwrap_or(u32::MAX);
     let steps = totp::window(totp::step(clock::now(), token.period_seconds), 0, window);

@@ -1,7 +1,7 @@
 //! The set-up list. A step is done when it has worked, not when its form is saved.
 
 use watchword_admin_kit::address::public_host;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::SetupStepState::{self, Begun, Done, Open};
 use watchword_api::{self as api, ReasonCode, SetupList, SetupStep, SetupStepKind};
 use watchword_base::clock::{self, rfc3339};
@@ -25,7 +25,7 @@ type Progress = (SetupStepState, String);
 
 #[compiled_here]
 impl Handler<api::ShowSetup> for Dispatcher {
-    async fn handle(&self, caller: &Caller, _: api::ShowSetup) -> Result<SetupList, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ShowSetup) -> Result<SetupList> {
         let admin = &self.admin(caller);
         let state = admin.state_for(api::ShowSetup::NEEDS).await?;
         let steps = [
@@ -58,7 +58,7 @@ impl Handler<api::ShowSetup> for Dispatcher {
 
 #[compiled_here]
 impl Handler<api::EditSetup> for Dispatcher {
-    async fn handle(&self, caller: &Caller, op: api::EditSetup) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EditSetup) -> Result<()> {
         caller.propose(ShowSetupList { is_shown: op.body.is_shown }.into()).await
     }
 }

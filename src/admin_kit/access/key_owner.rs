@@ -10,17 +10,14 @@ use watchword_core::history::record::{Event, Record};
 use watchword_core::id::{AccessId, UserId};
 use watchword_core::state::State;
 
-use crate::AdminError;
+use crate::{AdminError, Result};
 
 /// So many owners fit into one entry.
 const OWNERS_PER_ENTRY: usize = 256;
 
 /// The commands that give the pending keys of `state` their owners. There are none while this node lacks a part
 /// of the audit log.
-pub async fn owner_commands(
-    cluster: &Cluster,
-    state: &State,
-) -> Result<Vec<NoteKeyOwners>, AdminError> {
+pub async fn owner_commands(cluster: &Cluster, state: &State) -> Result<Vec<NoteKeyOwners>> {
     let records = 0..state.history().next();
     if state.keys_with_pending_owner().next().is_none() || cluster.lacks_history(&records) {
         return Ok(Vec::new());

@@ -20,7 +20,7 @@ use watchword_core::id::{AccessId, ClientId};
 use watchword_core::sha256::sha256;
 use watchword_core::state::State;
 
-use crate::{AdminError, Caller};
+use crate::{AdminError, Caller, Result};
 
 /// Keys whose use is being recorded. Otherwise each of a thousand requests at once would do so.
 #[derive(Default)]
@@ -91,7 +91,7 @@ pub fn digest(secret: &str) -> [u8; 32] {
 
 impl Caller {
     /// Ends a key or a session.
-    pub async fn end_access(&self, id: &str) -> Result<(), AdminError> {
+    pub async fn end_access(&self, id: &str) -> Result<()> {
         let unknown = || AdminError::NotFound { what: "API key or session", name: id.to_owned() };
         let access = id.parse().map_err(|_| unknown())?;
         match self.propose(EndAccess { access }.into()).await {
@@ -104,7 +104,7 @@ impl Caller {
     ///
     /// # Errors
     /// When no fresh state can be read.
-    pub async fn holder(&self, secret: &str) -> Result<Option<Actor>, AdminError> {
+    pub async fn holder(&self, secret: &str) -> Result<Option<Actor>> {
         if let Some(code) = secret.strip_prefix(api::CONSOLE_CODE_MARK) {
             return Ok(self.holder_of_console_code(code));
         }
@@ -118,10 +118,7 @@ impl Caller {
     ///
     /// # Errors
     /// When no fresh state can be read.
-    pub async fn holder_of_certificate(
-        &self,
-        digest: [u8; 32],
-    ) -> Result<Option<Actor>, AdminError> {
+    pub async fn holder_of_certificate(&self, digest: [u8; 32]) -> Result<Option<Actor>> {
         self.holder_of(PresentedSecret::certificate(digest), SecretScope::Api).await
     }
 
@@ -129,7 +126,7 @@ impl Caller {
     ///
     /// # Errors
     /// When no fresh state can be read.
-    pub async fn plug_in_with(&self, secret: &str) -> Result<Option<ClientId>, AdminError> {
+    pub async fn plug_in_with(&self, secret: &str) -> Result<Option<ClientId>> {
         let Some(shown) = PresentedSecret::parse(secret) else { return Ok(None) };
         Ok(match self.holder_of(shown, SecretScope::PlugIns).await? {
             Some(Actor::Application { client, .. }) => Some(client),
@@ -137,11 +134,7 @@ impl Caller {
         })
     }
 
-    async fn holder_of(
-        &self,
-        shown: PresentedSecret,
-        at: SecretScope,
-    ) -> Result<Option<Actor>, AdminError> {
+    async fn holder_of(&self, shown: PresentedSecret, at: SecretScope) -> Result<Option<Actor>> {
         let find_at = |state: &State, now| {
             let access = state.valid_access(shown.id, now)?;
             (access.digest == shown.digest && SecretScope::of(state, access) == at)
@@ -194,7 +187,7 @@ impl Caller {
     }
 
     /// The id and the text of a new API key: the `supplied` one, or else one that is drawn.
-    pub fn new_key(&self, supplied: Option<&str>) -> Result<(AccessId, String), AdminError> {
+    pub fn new_key(&self, supplied: Option<&str>) -> Result<(AccessId, String)> {
         let Some(key) = supplied else { return self.new_secret(KEY_MARK) };
         let parts = key.strip_prefix(KEY_MARK).and_then(|it| it.strip_prefix('_')?.split_once('_'));
         let Some((Ok(id), random)) = parts.map(|(id, random)| (id.parse(), random)) else {
@@ -205,14 +198,14 @@ impl Caller {
         check_supplied_secret(random).map(|()| (id, key.to_owned()))
     }
 
-    pub fn new_secret(&self, mark: &str) -> Result<(AccessId, String), AdminError> {
+    pub fn new_secret(&self, mark: &str) -> Result<(AccessId, String)> {
         let id = AccessId(self.draw()?);
         Ok((id, secret_text(mark, id, &self.draw::<SECRET_BYTES>()?)))
     }
 }
 
 /// Refuses a secret that is too weak for the fast hash under which it is stored.
-pub fn check_supplied_secret(secret: &str) -> Result<(), AdminError> {
+pub fn check_supplied_secret(secret: &str) -> Result<()> {
     const CHARS_MIN: usize = 32;
     const DISTINCT_CHARS_MIN: usize = 8;
     let is_plain = secret.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));

@@ -22,7 +22,7 @@ use super::record_version::Precondition;
 use crate::error::WAITING;
 use crate::find::find_user;
 use crate::repetition::receipt::OpenReceipt;
-use crate::{AdminError, Caller};
+use crate::{AdminError, Caller, Result};
 
 /// Who asks, from where, and by which request.
 #[derive(Clone, Debug)]
@@ -82,7 +82,7 @@ impl Caller {
     ///
     /// # Errors
     /// When there is none, or the user could not sign in.
-    pub async fn acting_user(&self, name: &str) -> Result<UserId, AdminError> {
+    pub async fn acting_user(&self, name: &str) -> Result<UserId> {
         let state = self.state().await?;
         let (id, _) = find_user(&state, name)?;
         // The state's time lags while nothing happens.
@@ -166,7 +166,7 @@ impl ActorContext {
     }
 
     /// The id of its next change.
-    pub(crate) fn next_change(&self) -> Result<RequestId, AdminError> {
+    pub(crate) fn next_change(&self) -> Result<RequestId> {
         match self.part(self.made.load(Ordering::Relaxed)) {
             Some(request) => Ok(request),
             None => Ok(RequestId(random::bytes()?)),
@@ -189,7 +189,7 @@ impl ActorContext {
     }
 
     /// The same request, whose changes, ids and secrets follow from its receipt.
-    pub(crate) fn with_receipt(&self, open: &OpenReceipt) -> Result<Self, AdminError> {
+    pub(crate) fn with_receipt(&self, open: &OpenReceipt) -> Result<Self> {
         let request = Some(RequestId(open.key.short_digest("changes", &[])?));
         let receipt = Some((open.key.clone(), open.receipt.index));
         Ok(Self { request, receipt, ..self.without_key() })
@@ -252,19 +252,14 @@ impl ActorContext {
     }
 
     /// Puts a change into its envelope, if the cluster knows such envelopes.
-    pub fn sign(&self, cluster: &Cluster, command: Command) -> Result<Command, AdminError> {
+    pub fn sign(&self, cluster: &Cluster, command: Command) -> Result<Command> {
         let since =
             self.receipt.as_ref().map_or_else(|| *cluster.changes().borrow(), |(_, at)| *at);
         cluster.look(|state| self.sign_for(state, since, command))
     }
 
     /// The same for `state`, which has the entries up to the index `since`.
-    pub(crate) fn sign_for(
-        &self,
-        state: &State,
-        since: u64,
-        command: Command,
-    ) -> Result<Command, AdminError> {
+    pub(crate) fn sign_for(&self, state: &State, since: u64, command: Command) -> Result<Command> {
         if state.is_outdated() {
             return Err(AdminError::Conflict(WAITING.to_owned()));
         }

@@ -19,7 +19,7 @@ use super::entry_size::{self, COMMAND_BYTES_MAX};
 use super::owner::Transition;
 use super::read_modify_write::TRIES_MAX;
 use crate::error::done;
-use crate::{AdminError, Caller};
+use crate::{AdminError, Caller, Result};
 
 /// The copy. One request works on it, one operation at a time.
 pub struct Draft {
@@ -66,7 +66,7 @@ impl Parts {
         &mut self.last
     }
 
-    fn numbered(mut self) -> Result<Vec<Transaction>, AdminError> {
+    fn numbered(mut self) -> Result<Vec<Transaction>> {
         if self.bytes > 0 {
             self.full.push(self.last);
         }
@@ -121,7 +121,7 @@ impl Draft {
     }
 
     /// Its changes and `file` as a transaction, in parts that fit into log entries.
-    fn parts(&self, file: FileRecords) -> Result<Vec<Transaction>, AdminError> {
+    fn parts(&self, file: FileRecords) -> Result<Vec<Transaction>> {
         let empty = Transaction {
             id: self.transaction,
             base: self.base.transaction_count(),
@@ -168,7 +168,7 @@ impl Draft {
 
 impl Caller {
     /// The same caller, whose changes go to a new draft of `state`.
-    pub fn with_draft(&self, state: State) -> Result<(Self, Arc<Draft>), AdminError> {
+    pub fn with_draft(&self, state: State) -> Result<(Self, Arc<Draft>)> {
         let index = *self.cluster.changes().borrow();
         // A repeated request is recognised by the id of its transaction.
         let transaction = self.context.next_change()?;
@@ -190,8 +190,8 @@ impl Caller {
     /// Makes all changes of `work`, or none.
     pub async fn all_or_nothing<'a>(
         &self,
-        work: impl Fn(Self) -> BoxFuture<'a, Result<(), AdminError>> + Send + Sync,
-    ) -> Result<(), AdminError> {
+        work: impl Fn(Self) -> BoxFuture<'a, Result<()>> + Send + Sync,
+    ) -> Result<()> {
         let mut tries = 1;
         loop {
             let state = self.state().await?;
@@ -210,11 +210,7 @@ impl Caller {
     }
 
     /// Makes the checks of a proposal, and applies it to `draft`.
-    pub(crate) async fn propose_to_draft(
-        &self,
-        draft: &Draft,
-        command: Command,
-    ) -> Result<(), AdminError> {
+    pub(crate) async fn propose_to_draft(&self, draft: &Draft, command: Command) -> Result<()> {
         let (before, index) = (draft.state(), draft.progress().index);
         let command =
             self.context.sign_for(&before, index, entry_size::fitting(&before, command)?)?;
@@ -232,7 +228,7 @@ impl Caller {
     }
 
     /// Makes all changes of `draft` in the cluster, or none, and records `file` with them.
-    pub async fn commit(&self, draft: &Draft, file: FileRecords) -> Result<(), AdminError> {
+    pub async fn commit(&self, draft: &Draft, file: FileRecords) -> Result<()> {
         for part in draft.parts(file)? {
             let command = Command::from(part);
             match done(self.until_known(true, || self.cluster.propose(command.clone())).await?) {

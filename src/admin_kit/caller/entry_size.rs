@@ -7,7 +7,7 @@ use watchword_core::limits::{ENTRY_BYTES_MAX, SEALED_BYTES_MAX};
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, State};
 
-use crate::AdminError;
+use crate::{AdminError, Result};
 
 /// Longest command, in bytes. The rest of an entry is for its envelope.
 pub(crate) const COMMAND_BYTES_MAX: usize = ENTRY_BYTES_MAX - 1_024;
@@ -15,7 +15,7 @@ pub(crate) const COMMAND_BYTES_MAX: usize = ENTRY_BYTES_MAX - 1_024;
 const SECRET_BYTES_MAX: usize = SEALED_BYTES_MAX - 37;
 
 /// Passes a command on if it fits an entry. Otherwise the error names the limit that it breaks.
-pub fn fitting(state: &State, command: Command) -> Result<Command, AdminError> {
+pub fn fitting(state: &State, command: Command) -> Result<Command> {
     // The key of a certificate has a limit of its own.
     let has_limit = !matches!(command, Command::PutCertificate(_) | Command::SetEapCertificate(_));
     if has_limit

@@ -4,7 +4,7 @@ use watchword_api::{self as api, Declaration, Operation};
 use watchword_cluster::LeftBehindError;
 use watchword_core::access::actor::Actor;
 
-use crate::{AdminError, Caller, Replica};
+use crate::{AdminError, Caller, Replica, Result};
 
 impl Caller {
     /// Whether the caller gets the last state of a node that was left behind.
@@ -14,7 +14,7 @@ impl Caller {
 
     /// Refuses a change at once. Its handler might find nothing to do in the last state, and report
     /// success.
-    pub(crate) fn check_only_reads(&self, operation: &Declaration) -> Result<(), AdminError> {
+    pub(crate) fn check_only_reads(&self, operation: &Declaration) -> Result<()> {
         let only_reads = operation.is_safe() || operation.name == api::TakeBackup::DECLARATION.name;
         if only_reads { Ok(()) } else { Err(self.replica.removed()) }
     }

@@ -29,7 +29,6 @@ use watchword_core::{Command, Refusal};
 use watchword_keys::Keyring;
 
 use self::peer::StatusSource;
-use crate::Replica;
 use crate::access::PendingKeyUses;
 use crate::access::console_code::ConsoleCodes;
 use crate::access::idle_timeout::SessionUses;
@@ -43,7 +42,7 @@ use crate::history::NodeHistory;
 use crate::host::Host;
 use crate::repetition::receipt::AccountRate;
 use crate::search::index::SearchIndex;
-use crate::{ActorContext, AdminError};
+use crate::{ActorContext, AdminError, Replica, Result};
 
 /// Who asks for an operation, and this node as that request sees it.
 #[derive(Clone)]
@@ -140,7 +139,7 @@ impl Caller {
     ///
     /// # Errors
     /// Names the permission.
-    pub fn authorize(&self, operation: &Declaration) -> Result<(), AdminError> {
+    pub fn authorize(&self, operation: &Declaration) -> Result<()> {
         operation.permissions().try_for_each(|permission| self.allow(permission))
     }
 
@@ -152,7 +151,7 @@ impl Caller {
 
     /// Makes a change. If nobody knows whether it was made, it is proposed again under the same
     /// request, and happens once.
-    pub async fn propose(&self, command: Command) -> Result<(), AdminError> {
+    pub async fn propose(&self, command: Command) -> Result<()> {
         if let Some(draft) = &self.draft {
             // A file is checked as a whole, because it may list a group after its first use.
             if !self.is_applying_file {
@@ -189,13 +188,13 @@ impl Caller {
         &self,
         is_signed: bool,
         propose: impl Fn() -> F,
-    ) -> Result<T, AdminError> {
+    ) -> Result<T> {
         self.replica.until_known(is_signed, propose).await
     }
 
     /// Draws an id or a secret. A request that is sent again under its key gets the same, at any
     /// node, and so the same answer.
-    pub fn draw<const N: usize>(&self) -> Result<[u8; N], AdminError> {
+    pub fn draw<const N: usize>(&self) -> Result<[u8; N]> {
         let Some(seed) = self.context.next_seed() else { return Ok(random::bytes()?) };
         let mut bytes = [0; N];
         for (number, part) in bytes.chunks_mut(16).enumerate() {
@@ -209,19 +208,19 @@ impl Caller {
     }
 
     /// A fresh state, for somebody who may see what needs `permission`.
-    pub async fn state_for(&self, permission: Permission) -> Result<State, AdminError> {
+    pub async fn state_for(&self, permission: Permission) -> Result<State> {
         let state = self.state().await?;
         state.check_some(&self.context.actor, permission)?;
         Ok(state)
     }
 
     /// Refuses a caller who may do what needs `permission` to nobody, as far as this node knows.
-    pub fn allow(&self, permission: Permission) -> Result<(), AdminError> {
+    pub fn allow(&self, permission: Permission) -> Result<()> {
         Ok(self.cluster.look(|state| state.check_some(&self.context.actor, permission))?)
     }
 
     /// Refuses somebody who may not make a change, even if there is nothing left to change.
-    pub fn check(&self, state: &State, command: &Command) -> Result<(), AdminError> {
+    pub fn check(&self, state: &State, command: &Command) -> Result<()> {
         Ok(state.check_change(&self.context.actor, command)?)
     }
 
@@ -241,7 +240,7 @@ impl Caller {
         state: &'a State,
         permission: Permission,
         name: &str,
-    ) -> Result<UserEntry<'a>, AdminError> {
+    ) -> Result<UserEntry<'a>> {
         // Somebody who may do it to nobody must not learn who exists.
         let reach = state.reach(&self.context.actor, permission)?;
         let found = find_user(state, name);
@@ -258,11 +257,11 @@ impl Caller {
     }
 
     /// Makes sure that this node seals with the current key. For functions that need no state.
-    pub async fn follow_data_key(&self) -> Result<(), AdminError> {
+    pub async fn follow_data_key(&self) -> Result<()> {
         self.state().await.map(drop)
     }
 
-    pub async fn state(&self) -> Result<State, AdminError> {
+    pub async fn state(&self) -> Result<State> {
         if let Some(draft) = &self.draft {
             return Ok(draft.state());
         }

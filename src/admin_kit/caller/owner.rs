@@ -10,7 +10,7 @@ use watchword_core::user::name::UserName;
 use watchword_core::{Applied, Command, Entry, Refusal};
 use watchword_directory::EntryRef;
 
-use crate::{AdminError, Caller};
+use crate::{AdminError, Caller, Result};
 
 /// The states before and after a change.
 pub struct Transition {
@@ -32,11 +32,7 @@ impl Caller {
     }
 
     /// Refuses a change if an owner can sign in before it, and none could after it.
-    pub async fn check_owner_remains(
-        &self,
-        command: &Command,
-        change: &Transition,
-    ) -> Result<(), AdminError> {
+    pub async fn check_owner_remains(&self, command: &Command, change: &Transition) -> Result<()> {
         // A report of a fraud must always get through. It spares the last owner instead.
         if matches!(command, Command::Change(it) if matches!(*it.command, Command::DisownLogin(_)))
         {
@@ -53,11 +49,7 @@ impl Caller {
     }
 
     /// Checks that the console would find the password of one of these owners.
-    pub(crate) async fn confirm_any(
-        &self,
-        state: &State,
-        owners: &[UserId],
-    ) -> Result<(), AdminError> {
+    pub(crate) async fn confirm_any(&self, state: &State, owners: &[UserId]) -> Result<()> {
         let mut refusal = AdminError::from(Refusal::OwnersShutOut);
         for owner in owners {
             let Some(owner) = state.user(*owner) else { continue };

@@ -15,7 +15,7 @@ use watchword_cluster::ManagementError;
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
 
-use crate::{AdminError, Caller};
+use crate::{AdminError, Caller, Result};
 
 /// How long another node may take to say how it is, besides the round trips.
 pub const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
@@ -89,7 +89,7 @@ pub trait StatusSource: Send + Sync {
 
 impl Caller {
     /// The status of this node or another.
-    pub async fn status_of(&self, node: NodeId) -> Result<StatusView, AdminError> {
+    pub async fn status_of(&self, node: NodeId) -> Result<StatusView> {
         if node == self.node() {
             return Ok(self.status.status(self));
         }
@@ -128,21 +128,13 @@ impl Caller {
     }
 
     /// Has another node do `task`, once at most.
-    pub async fn ask<T: DeserializeOwned>(
-        &self,
-        node: NodeId,
-        task: NodeTask,
-    ) -> Result<T, AdminError> {
+    pub async fn ask<T: DeserializeOwned>(&self, node: NodeId, task: NodeTask) -> Result<T> {
         let request = self.encode_request(node, task)?;
         decode_reply(self.cluster.ask_member(node, request).await)
     }
 
     /// The same for a task that only reads, and so may arrive twice.
-    pub async fn query<T: DeserializeOwned>(
-        &self,
-        node: NodeId,
-        task: NodeTask,
-    ) -> Result<T, AdminError> {
+    pub async fn query<T: DeserializeOwned>(&self, node: NodeId, task: NodeTask) -> Result<T> {
         let request = self.encode_request(node, task)?;
         decode_reply(self.cluster.query_member(node, request).await)
     }
@@ -162,7 +154,7 @@ impl Caller {
         tokio::time::timeout(timeout, self.query(node, task)).await.ok()?.ok()
     }
 
-    fn encode_request(&self, node: NodeId, task: NodeTask) -> Result<Vec<u8>, AdminError> {
+    fn encode_request(&self, node: NodeId, task: NodeTask) -> Result<Vec<u8>> {
         if self
             .cluster
             .look(|state| state.nodes().is_witness(node) && !state.nodes().is_removed(node))
@@ -179,9 +171,7 @@ impl Caller {
     }
 }
 
-fn decode_reply<T: DeserializeOwned>(
-    reply: Result<Vec<u8>, ManagementError>,
-) -> Result<T, AdminError> {
+fn decode_reply<T: DeserializeOwned>(reply: Result<Vec<u8>, ManagementError>) -> Result<T> {
     let reply = reply.map_err(|error| match error {
         ManagementError::Unknown(node) => {
             AdminError::NotFound { what: "node", name: node.to_string() }

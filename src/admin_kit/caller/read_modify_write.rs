@@ -5,7 +5,7 @@ use watchword_core::Command;
 use watchword_core::command::{IfUnchanged, RecordVersion, Refusal};
 use watchword_core::state::State;
 
-use crate::{AdminError, Caller};
+use crate::{AdminError, Caller, Result};
 
 /// How often a change is made again after somebody else was faster.
 pub(crate) const TRIES_MAX: usize = 8;
@@ -15,8 +15,8 @@ impl Caller {
     /// this asks `make` again, with the new state. So both changes take effect.
     pub async fn change(
         &self,
-        make: impl Fn(&State) -> Result<(RecordVersion, Command), AdminError>,
-    ) -> Result<(), AdminError> {
+        make: impl Fn(&State) -> Result<(RecordVersion, Command)>,
+    ) -> Result<()> {
         for _ in 0..TRIES_MAX {
             let state = self.state().await?;
             let (seen, command) = make(&state)?;

@@ -9,7 +9,7 @@ use watchword_core::command::{IfUnchanged, RecordDigest, RecordVersion};
 use watchword_core::state::State;
 use watchword_core::{Command, Refusal};
 
-use crate::{AdminError, Caller};
+use crate::{AdminError, Caller, Result};
 
 /// A version that no record has.
 const NO_VERSION: RecordDigest = [0; 16];
@@ -42,7 +42,7 @@ impl Precondition {
     }
 
     /// The command, to be carried out only if its record meets the precondition.
-    pub(super) fn guard(&self, state: &State, command: Command) -> Result<Command, AdminError> {
+    pub(super) fn guard(&self, state: &State, command: Command) -> Result<Command> {
         if *self == Self::default() {
             return Ok(command);
         }

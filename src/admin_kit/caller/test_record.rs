@@ -5,14 +5,14 @@ use watchword_base::output::plain;
 use watchword_core::Command;
 use watchword_core::command::NoteTest;
 
-use crate::{AdminError, Caller};
+use crate::{Caller, Result};
 
 /// The most characters of a tested name that a record keeps. They fit a text in any script.
 const NAME_CHARACTERS_MAX: usize = 60;
 
 impl Caller {
     /// Checks that the caller may make `test`, and records it once all nodes can apply that.
-    pub async fn note_test(&self, test: NoteTest) -> Result<(), AdminError> {
+    pub async fn note_test(&self, test: NoteTest) -> Result<()> {
         self.follow_data_key().await?;
         self.propose(Command::from(test)).await
     }

@@ -19,7 +19,7 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use self::page::PageReads;
-use crate::{AdminError, Caller};
+use crate::{Caller, Result};
 
 /// How old the last state may be for a session. Its administrator may have lost access since.
 const SESSION_STATE_AGE_MAX: Duration = Duration::from_secs(5 * 60);
@@ -51,7 +51,7 @@ impl Caller {
         page: Option<RequestId>,
         accepts_last_state: bool,
         only_reads: bool,
-    ) -> Result<Freshness, AdminError> {
+    ) -> Result<Freshness> {
         if accepts_last_state && !only_reads && self.cluster.cut_off_since().is_some() {
             return Err(ReadError::NoQuorum.into());
         }
@@ -98,7 +98,7 @@ impl Caller {
 
     /// Returns this node's own state to a page, and a fresh one to any other caller. It is for what
     /// the pages cache anyway.
-    pub async fn state_unless_cached(&self) -> Result<State, AdminError> {
+    pub async fn state_unless_cached(&self) -> Result<State> {
         if self.page().is_none() {
             return self.state().await;
         }

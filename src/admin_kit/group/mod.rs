@@ -8,7 +8,7 @@ use watchword_api as api;
 use watchword_core::access::role::UserScope;
 use watchword_core::state::State;
 
-use crate::{AdminError, Caller};
+use crate::{Caller, Result};
 
 /// Those of `groups` that have no users, as a mistyped name has. None for a caller who may not see
 /// all users.
@@ -16,7 +16,7 @@ pub async fn empty_groups(
     caller: &Caller,
     state: &State,
     groups: &[Arc<str>],
-) -> Result<Vec<Arc<str>>, AdminError> {
+) -> Result<Vec<Arc<str>>> {
     let reach = state.reach(&caller.context.actor, api::ListUsers::NEEDS);
     if groups.is_empty() || !matches!(reach, Ok(UserScope::Everybody)) {
         return Ok(Vec::new());

@@ -10,10 +10,10 @@ use watchword_api::quoted;
 use watchword_core::command::{AddSource, ChangeUser, EditSource};
 use watchword_core::{Command, State};
 
-use crate::AdminError;
+use crate::{AdminError, Result};
 
 /// Checks the names of groups in `command`.
-pub fn check_group_names(state: &State, command: &Command) -> Result<(), AdminError> {
+pub fn check_group_names(state: &State, command: &Command) -> Result<()> {
     match command {
         Command::Change(change) => check_group_names(state, &change.command),
         Command::IfUnchanged(guarded) => check_group_names(state, &guarded.command),
@@ -34,10 +34,7 @@ fn is_new(state: &State, name: &str) -> bool {
     !name.trim().is_empty() && state.group_by_name(name).is_none()
 }
 
-fn check_spelling<'a>(
-    state: &State,
-    names: impl Iterator<Item = &'a Arc<str>>,
-) -> Result<(), AdminError> {
+fn check_spelling<'a>(state: &State, names: impl Iterator<Item = &'a Arc<str>>) -> Result<()> {
     for name in names.filter(|name| is_new(state, name)) {
         if let Some((_, meant)) = state.groups().find(|(_, group)| is_typo(name, &group.name)) {
             return Err(not_found(name, &format!("did you mean {:?}?", meant.name)));
@@ -46,7 +43,7 @@ fn check_spelling<'a>(
     Ok(())
 }
 
-fn check_move(state: &State, edit: &ChangeUser) -> Result<(), AdminError> {
+fn check_move(state: &State, edit: &ChangeUser) -> Result<()> {
     let (Some(groups), Some(user)) = (&edit.change.groups, state.user(edit.user)) else {
         return Ok(());
     };

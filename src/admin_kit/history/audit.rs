@@ -24,8 +24,8 @@ use watchword_core::time::Timestamp;
 use super::NodeHistory;
 use super::statistics::change_index::ChangeFilter;
 use super::user_records::RecordOwner;
-use crate::AdminError;
 use crate::find::find_user;
+use crate::{AdminError, Result};
 
 impl NodeHistory {
     /// One page of the changes that `actor` may see.
@@ -34,7 +34,7 @@ impl NodeHistory {
         actor: Actor,
         state: State,
         query: AuditQuery,
-    ) -> Result<Records<AuditView>, AdminError> {
+    ) -> Result<Records<AuditView>> {
         let owner =
             query.user.as_deref().map(|name| RecordOwner::called(&state, name)).transpose()?;
         let by_user = query.by.as_deref().and_then(|name| Some(find_user(&state, name).ok()?.0));

@@ -9,7 +9,7 @@ use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
 
 use crate::find::find_user;
-use crate::{AdminError, Caller};
+use crate::{AdminError, Caller, Result};
 
 /// A present or former user, found by name.
 pub struct RecordOwner {
@@ -21,7 +21,7 @@ pub struct RecordOwner {
 
 impl RecordOwner {
     /// Finds the user who has or had this name, in any spelling, or this id.
-    pub fn called(state: &State, typed: &str) -> Result<Self, AdminError> {
+    pub fn called(state: &State, typed: &str) -> Result<Self> {
         let user = match find_user(state, typed) {
             Ok((id, _)) => Some(id),
             // A former user can only be told from a namesake by the id.
@@ -32,7 +32,7 @@ impl RecordOwner {
     }
 
     /// Stands for all former users who had this name, also if a present user has it now.
-    pub fn formerly_called(typed: &str) -> Result<Self, AdminError> {
+    pub fn formerly_called(typed: &str) -> Result<Self> {
         Ok(Self { typed: typed.to_owned(), name: FullName::canonical(typed)?, user: None })
     }
 
@@ -71,7 +71,7 @@ impl RecordOwner {
     }
 
     /// Refuses a name that neither a user nor any of the records has: most likely it is misspelt.
-    pub fn check(&self, has_records: impl FnOnce() -> bool) -> Result<(), AdminError> {
+    pub fn check(&self, has_records: impl FnOnce() -> bool) -> Result<()> {
         if self.user.is_some() || has_records() {
             return Ok(());
         }
@@ -86,7 +86,7 @@ pub fn check_record_owner(
     state: &State,
     permission: Permission,
     name: Option<&str>,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     // The name may be the id of a user whom the role covers.
     match name.filter(|name| !caller.is_permitted(state, permission, name.parse().ok())) {
         Some(name) => caller.find_visible(state, permission, name).map(drop),

@@ -11,7 +11,7 @@ use watchword_core::state::State;
 use watchword_keys::certificate::ServerCertificate;
 
 use crate::address::host_and_port;
-use crate::{AdminError, Caller};
+use crate::{AdminError, Caller, Result};
 
 /// How long DNS may take. A name that it does not resolve leads nowhere.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
@@ -63,7 +63,7 @@ pub fn ldap_listeners(caller: &Caller, state: &State) -> Vec<LdapListenerView> {
 }
 
 /// Refuses servers of a directory that are a node's own LDAP port: the node would ask itself.
-pub async fn refuse_loop(caller: &Caller, servers: &[LdapServer]) -> Result<(), AdminError> {
+pub async fn refuse_loop(caller: &Caller, servers: &[LdapServer]) -> Result<()> {
     // Clusters without LDAP applications need not wait for the other nodes.
     let ports = caller.host.ldap_ports.borrow().clone();
     if ports.plain.is_empty() && ports.tls.is_empty() {

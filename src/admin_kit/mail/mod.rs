@@ -11,7 +11,7 @@ use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_delivery::{DeliveryError, Fault};
 
-use crate::AdminError;
+use crate::{AdminError, Result};
 
 /// Who reads a mail.
 pub struct Reader {
@@ -53,7 +53,7 @@ pub fn mail_obstacle(state: &State) -> Option<&'static str> {
 }
 
 /// Refuses to send `what` while there is an [obstacle](mail_obstacle).
-pub fn check_can_mail(state: &State, what: &str) -> Result<(), AdminError> {
+pub fn check_can_mail(state: &State, what: &str) -> Result<()> {
     let refusal =
         |reason| AdminError::Conflict(format!("cannot send {what} by email, because {reason}"));
     mail_obstacle(state).map(refusal).map_or(Ok(()), Err)

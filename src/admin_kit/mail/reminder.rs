@@ -11,7 +11,7 @@ use watchword_core::user::reminder::CodeSeed;
 use watchword_keys::Keyring;
 use zeroize::Zeroizing;
 
-use crate::{AdminError, Replica};
+use crate::{Replica, Result};
 
 /// The code of an invitation that is valid.
 pub struct OpenCode {
@@ -25,7 +25,7 @@ pub fn open_code(
     state: &State,
     user: UserId,
     now: Timestamp,
-) -> Result<Option<OpenCode>, AdminError> {
+) -> Result<Option<OpenCode>> {
     let invitation =
         state.activations().of_user(user, now).filter(|_| state.gets_campaign_code(user));
     let Some((invitation, seed)) = invitation.zip(state.invitation_seed(user, now)) else {
@@ -37,7 +37,7 @@ pub fn open_code(
 }
 
 /// The code of an invitation that reminders can repeat, with its digest.
-pub fn code_of(keys: &Keyring, seed: &CodeSeed) -> Result<(String, CodeDigest), AdminError> {
+pub fn code_of(keys: &Keyring, seed: &CodeSeed) -> Result<(String, CodeDigest)> {
     let drawn = keys.digest("invitation", &[seed])?;
     let drawn = std::array::from_fn(|at| drawn.get(at).copied().unwrap_or_default());
     Ok(new_activation(keys, &drawn)?)
@@ -49,7 +49,7 @@ pub async fn start_reminders(
     replica: &Replica,
     codes: Vec<(CodeDigest, CodeSeed)>,
     for_ms: u64,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     if for_ms >= DAY_MS {
         replica.propose_alone(StartReminders { codes, for_ms }.into()).await
     } else {

@@ -4,21 +4,18 @@ use hyper::Response;
 use hyper::body::Bytes;
 use zeroize::Zeroizing;
 
-use crate::AdminError;
 use crate::handler::{AnyAnswer, AnyOperation};
+use crate::{AdminError, Result};
 
 /// An encoded answer. It may hold a new secret.
 pub(super) type Encoded = Zeroizing<Vec<u8>>;
 
-pub(super) fn encode(
-    operation: &dyn AnyOperation,
-    answer: AnyAnswer,
-) -> Result<Encoded, AdminError> {
+pub(super) fn encode(operation: &dyn AnyOperation, answer: AnyAnswer) -> Result<Encoded> {
     let response = operation.write_answer(answer).ok_or(AdminError::UnexpectedResult)?;
     Ok(join(&response))
 }
 
-pub(super) fn decode(operation: &dyn AnyOperation, bytes: &[u8]) -> Result<AnyAnswer, AdminError> {
+pub(super) fn decode(operation: &dyn AnyOperation, bytes: &[u8]) -> Result<AnyAnswer> {
     let answer = split(bytes).and_then(|response| operation.read_answer(response));
     answer.ok_or(AdminError::UnexpectedResult)
 }

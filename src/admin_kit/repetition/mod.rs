@@ -18,7 +18,7 @@ use watchword_core::id::RequestId;
 use watchword_core::mutant::Mutant;
 
 use crate::handler::{AnyAnswer, AnyOperation};
-use crate::{AdminError, Caller};
+use crate::{AdminError, Caller, Result};
 
 /// What a copy of a request gets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,7 +48,7 @@ impl Caller {
         &self,
         request: RequestId,
         operation: &dyn AnyOperation,
-    ) -> Result<AnyAnswer, AdminError> {
+    ) -> Result<AnyAnswer> {
         let repetition = operation.repetition();
         if repetition == Repetition::Anew {
             return operation.handle(&self.with_context(self.context.without_key())).await;
@@ -74,10 +74,7 @@ impl Caller {
     }
 
     /// Makes the changes of a request, unless a copy of it has made them.
-    pub(crate) async fn carry_out(
-        &self,
-        operation: &dyn AnyOperation,
-    ) -> Result<AnyAnswer, AdminError> {
+    pub(crate) async fn carry_out(&self, operation: &dyn AnyOperation) -> Result<AnyAnswer> {
         if !self.is_repeated() {
             let error = match operation.handle(self).await {
                 Err(error) if is_refusal(&error) && !self.context.has_changed() => error,

@@ -17,7 +17,7 @@ use watchword_keys::{DataKey, RequestKey};
 
 use super::encoding::Encoded;
 use crate::error::done;
-use crate::{AdminError, Caller, Repetition};
+use crate::{AdminError, Caller, Repetition, Result};
 
 /// Longest answer that is kept, in bytes. It must fit an entry of the log. Of a longer one, a copy
 /// gets what [`Handler::recall`](crate::Handler::recall) finds.
@@ -46,7 +46,7 @@ impl Default for AccountRate {
 
 impl OpenReceipt {
     /// The answer, if the request has got one.
-    pub(super) fn answer(&self) -> Result<Option<Encoded>, AdminError> {
+    pub(super) fn answer(&self) -> Result<Option<Encoded>> {
         match &self.receipt.answer {
             KeptAnswer::Missing => Ok(None),
             KeptAnswer::Sealed { answer, .. } => Ok(Some(self.key.open(answer)?)),
@@ -57,11 +57,7 @@ impl OpenReceipt {
 
 impl Caller {
     /// Refuses a caller who asks too often, before the request costs an entry of the log.
-    pub(crate) fn check_rate(
-        &self,
-        audience: Audience,
-        repetition: Repetition,
-    ) -> Result<(), AdminError> {
+    pub(crate) fn check_rate(&self, audience: Audience, repetition: Repetition) -> Result<()> {
         match self.context.actor {
             Actor::Application { client, .. }
                 if repetition == Repetition::Login && self.logins.limits.is_above_rate(client) =>
@@ -80,10 +76,7 @@ impl Caller {
 
     /// The receipt of `request`: that of an earlier copy, or a new one. `None`: the data is
     /// outdated.
-    pub(crate) async fn open_receipt(
-        &self,
-        request: RequestId,
-    ) -> Result<Option<OpenReceipt>, AdminError> {
+    pub(crate) async fn open_receipt(&self, request: RequestId) -> Result<Option<OpenReceipt>> {
         for _ in 0..OPENINGS_MAX {
             let mut state = self.cluster.state();
             if state.is_outdated() {
@@ -128,7 +121,7 @@ impl Caller {
         open: OpenReceipt,
         answer: Encoded,
         is_decision: bool,
-    ) -> Result<Encoded, AdminError> {
+    ) -> Result<Encoded> {
         if answer.len() > ANSWER_BYTES_MAX {
             return Ok(answer);
         }
@@ -153,11 +146,7 @@ impl Caller {
     }
 
     /// The request keys that receipts still need when `new` replaces the data key, sealed under it.
-    pub fn request_keys_for(
-        &self,
-        state: &State,
-        new: &DataKey,
-    ) -> Result<Vec<Sealed>, AdminError> {
+    pub fn request_keys_for(&self, state: &State, new: &DataKey) -> Result<Vec<Sealed>> {
         let keys = self.request_keys(state)?;
         keys.iter().take(ROTATIONS_MAX).map(|key| Ok(new.seal_request_key(key)?)).collect()
     }
@@ -167,7 +156,7 @@ impl Caller {
         &self,
         state: &State,
         request: RequestId,
-    ) -> Result<Option<RequestKey>, AdminError> {
+    ) -> Result<Option<RequestKey>> {
         let now = clock::now().max(state.time());
         for key in self.request_keys(state)? {
             let receipt = state.receipts().get(receipt_name(&key, request)?);
@@ -179,7 +168,7 @@ impl Caller {
     }
 
     /// The current request key, and the earlier ones.
-    pub(crate) fn request_keys(&self, state: &State) -> Result<Vec<RequestKey>, AdminError> {
+    pub(crate) fn request_keys(&self, state: &State) -> Result<Vec<RequestKey>> {
         let earlier = state.receipts().earlier_keys(state.time()).iter();
         let earlier = earlier.map(|sealed| self.keys.open_request_key(sealed));
         let all = [self.keys.current().request_key()].into_iter().chain(earlier);
@@ -191,13 +180,13 @@ impl Caller {
     }
 
     /// Proposes a command that may be applied twice, until its outcome is known.
-    pub(crate) async fn propose_repeatable(&self, command: Command) -> Result<(), AdminError> {
+    pub(crate) async fn propose_repeatable(&self, command: Command) -> Result<()> {
         done(self.until_known(true, || self.cluster.propose(command.clone())).await?)
     }
 }
 
 /// The name of a request in the log. `request` is a digest of its body, which may hold a password, so
 /// the name is keyed.
-fn receipt_name(key: &RequestKey, request: RequestId) -> Result<RequestId, AdminError> {
+fn receipt_name(key: &RequestKey, request: RequestId) -> Result<RequestId> {
     Ok(RequestId(key.short_digest("receipt", &[&request.0])?))
 }

@@ -22,7 +22,7 @@ use self::index::UserIndex;
 use self::selection::Selection;
 use self::term::SearchTerm;
 use self::user_flag::{FlagReader, covers};
-use crate::{AdminError, Caller};
+use crate::{AdminError, Caller, Result};
 
 /// The name of the one user whose full name is `typed`, for a filter that has found no records
 /// under that name. `None` if `typed` is a user name. Changes never guess so.
@@ -34,7 +34,7 @@ pub async fn by_full_name(
     state: &State,
     permission: Permission,
     typed: Option<&str>,
-) -> Result<Option<String>, AdminError> {
+) -> Result<Option<String>> {
     let reach = state.reach(&caller.context.actor, permission)?;
     let is_known = |name: &str| state.named(name).is_some_and(|(_, it)| reach.covers(Some(it)));
     let Some(typed) = typed.filter(|name| !is_known(name)) else { return Ok(None) };

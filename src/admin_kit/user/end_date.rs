@@ -8,7 +8,7 @@ use watchword_core::state::State;
 use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_delivery::calendar;
 
-use crate::AdminError;
+use crate::{AdminError, Result};
 
 /// The moment at which the day in the request's `field` is over. `None` for `never`.
 ///
@@ -19,7 +19,7 @@ pub fn parse_end_date(
     field: &str,
     date: &str,
     old: Option<Timestamp>,
-) -> Result<Option<Timestamp>, AdminError> {
+) -> Result<Option<Timestamp>> {
     if date.trim().eq_ignore_ascii_case(NO_END_DATE) {
         return Ok(None);
     }
@@ -53,7 +53,7 @@ mod tests {
 
     use super::*;
 
-    fn parsed(date: &str, old: Option<Timestamp>) -> Result<Option<Timestamp>, AdminError> {
+    fn parsed(date: &str, old: Option<Timestamp>) -> Result<Option<Timestamp>> {
         parse_end_date(&State::default(), "until", date, old)
     }
 

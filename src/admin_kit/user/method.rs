@@ -2,9 +2,9 @@
 
 use watchword_core::id::DeviceId;
 
-use crate::AdminError;
+use crate::{AdminError, Result};
 
-pub fn parse_id(id: &str) -> Result<DeviceId, AdminError> {
+pub fn parse_id(id: &str) -> Result<DeviceId> {
     id.parse().map_err(|_| unknown_method(id))
 }
 

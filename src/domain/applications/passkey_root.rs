@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use data_encoding::{BASE64, HEXLOWER};
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, PasskeyModelView, PasskeyRootView, aaguid_text};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
@@ -22,7 +22,7 @@ impl Handler<api::ListPasskeyRoots> for Policies {
         &self,
         caller: &Caller,
         _: api::ListPasskeyRoots,
-    ) -> Result<Vec<PasskeyRootView>, AdminError> {
+    ) -> Result<Vec<PasskeyRootView>> {
         root_views(&caller.state_for(api::ListPasskeyRoots::NEEDS).await?).await
     }
 }
@@ -34,7 +34,7 @@ impl Handler<api::AddPasskeyRoots> for Policies {
         &self,
         caller: &Caller,
         op: api::AddPasskeyRoots,
-    ) -> Result<Vec<PasskeyRootView>, AdminError> {
+    ) -> Result<Vec<PasskeyRootView>> {
         let text = op.body.certificate.trim().as_bytes();
         // The lines around PEM's blocks are no base64.
         let file = BASE64.decode(text).unwrap_or_else(|_| text.to_vec());
@@ -57,7 +57,7 @@ impl Handler<api::AddPasskeyRoots> for Policies {
 
 #[compiled_here]
 impl Handler<api::RemovePasskeyRoot> for Policies {
-    async fn handle(&self, caller: &Caller, op: api::RemovePasskeyRoot) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemovePasskeyRoot) -> Result<()> {
         // Other tools write fingerprints in capitals, with colons.
         let wanted = op.fingerprint.trim().replace(':', "").to_ascii_lowercase();
         caller
@@ -81,7 +81,7 @@ impl Handler<api::ListPasskeyModels> for Policies {
         &self,
         caller: &Caller,
         _: api::ListPasskeyModels,
-    ) -> Result<Vec<PasskeyModelView>, AdminError> {
+    ) -> Result<Vec<PasskeyModelView>> {
         let state = caller.state_for(api::ListPasskeyModels::NEEDS).await?;
         let mut models = BTreeMap::new();
         for RootUse { root, passkeys, .. } in root_uses(&state).await? {
@@ -109,7 +109,7 @@ struct RootUse {
     passkeys: BTreeMap<PasskeyModel, u64>,
 }
 
-async fn root_views(state: &State) -> Result<Vec<PasskeyRootView>, AdminError> {
+async fn root_views(state: &State) -> Result<Vec<PasskeyRootView>> {
     let view = |RootUse { root, fingerprint, passkeys }| PasskeyRootView {
         subject: root.subject,
         fingerprint: HEXLOWER.encode(&fingerprint),
@@ -120,7 +120,7 @@ async fn root_views(state: &State) -> Result<Vec<PasskeyRootView>, AdminError> {
 }
 
 /// Reads all devices, unless there are no roots.
-async fn root_uses(state: &State) -> Result<Vec<RootUse>, AdminError> {
+async fn root_uses(state: &State) -> Result<Vec<RootUse>> {
     let roots = state.attestation_roots().iter().filter_map(|der| {
         let root = AttestationRoot::of(der)?;
         Some(RootUse { root, fingerprint: sha256(der), passkeys: BTreeMap::new() })

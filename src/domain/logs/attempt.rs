@@ -4,7 +4,7 @@ use watchword_admin_kit::history::attempt::{AttemptReader, askers, shown_as};
 use watchword_admin_kit::history::user_records::check_record_owner;
 use watchword_admin_kit::history::wait_time;
 use watchword_admin_kit::search::by_full_name;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, AttemptQuery, AttemptView, Records};
 use watchword_base::compiled_here;
 use watchword_core::state::State;
@@ -13,11 +13,7 @@ use crate::Logs;
 
 #[compiled_here]
 impl Handler<api::ListAttempts> for Logs {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListAttempts,
-    ) -> Result<Records<AttemptView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListAttempts) -> Result<Records<AttemptView>> {
         let mut query = op.query;
         let wait = wait_time(query.wait_seconds.unwrap_or(0));
         let mut changes = caller.cluster.changes();
@@ -52,11 +48,7 @@ impl Handler<api::ListAttempts> for Logs {
 
 #[compiled_here]
 impl Handler<api::ShowAttempt> for Logs {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowAttempt,
-    ) -> Result<AttemptView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowAttempt) -> Result<AttemptView> {
         let state = caller.state_for(api::ShowAttempt::NEEDS).await?;
         let reader = AttemptReader::Permitted(caller.context.actor.clone());
         let history = caller.history.clone();
@@ -73,7 +65,7 @@ impl Handler<api::ListAttemptApplications> for Logs {
         &self,
         caller: &Caller,
         _: api::ListAttemptApplications,
-    ) -> Result<Vec<String>, AdminError> {
+    ) -> Result<Vec<String>> {
         let state = caller.state_for(api::ListAttemptApplications::NEEDS).await?;
         let mut names: Vec<_> = askers(&state).map(|client| shown_as(&state, client).1).collect();
         names.sort_by_cached_key(|name| (name.to_lowercase(), name.clone()));
@@ -86,7 +78,7 @@ async fn permitted_attempts(
     caller: &Caller,
     state: &State,
     query: &AttemptQuery,
-) -> Result<Records<AttemptView>, AdminError> {
+) -> Result<Records<AttemptView>> {
     check_record_owner(caller, state, api::ListAttempts::NEEDS, query.user.as_deref())?;
     let reader = AttemptReader::Permitted(caller.context.actor.clone());
     caller.history.attempts_page(state, query, reader).await

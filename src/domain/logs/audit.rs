@@ -3,7 +3,7 @@
 use watchword_admin_kit::history::user_records::check_record_owner;
 use watchword_admin_kit::history::wait_time;
 use watchword_admin_kit::search::by_full_name;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, AuditQuery, AuditView, Records};
 use watchword_base::compiled_here;
 use watchword_core::state::State;
@@ -12,11 +12,7 @@ use crate::Logs;
 
 #[compiled_here]
 impl Handler<api::ListChanges> for Logs {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListChanges,
-    ) -> Result<Records<AuditView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListChanges) -> Result<Records<AuditView>> {
         let mut query = op.query;
         let wait = wait_time(query.wait_seconds.unwrap_or(0));
         let mut changes = caller.cluster.changes();
@@ -50,7 +46,7 @@ async fn permitted_changes(
     caller: &Caller,
     state: &State,
     query: &AuditQuery,
-) -> Result<Records<AuditView>, AdminError> {
+) -> Result<Records<AuditView>> {
     check_record_owner(caller, state, api::ListChanges::NEEDS, query.user.as_deref())?;
     caller.history.audit_page(caller.context.actor.clone(), state.clone(), query.clone()).await
 }

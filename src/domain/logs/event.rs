@@ -7,12 +7,11 @@ use std::ops::ControlFlow;
 
 use watchword_admin_kit::history::audit::{self, first_since};
 use watchword_admin_kit::history::user_records::{RecordOwner, check_record_owner};
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, EventQuery, EventView};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
-use watchword_cluster::Cluster;
-use watchword_cluster::Order;
+use watchword_cluster::{Cluster, Order};
 use watchword_core::access::actor::Actor;
 use watchword_core::history::event::{UserEvent, UserEventKind};
 use watchword_core::history::record::Record;
@@ -23,11 +22,7 @@ use crate::Logs;
 
 #[compiled_here]
 impl Handler<api::ListUserEvents> for Logs {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListUserEvents,
-    ) -> Result<Vec<EventView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListUserEvents) -> Result<Vec<EventView>> {
         let query = op.query;
         let state = caller.state_for(api::ListUserEvents::NEEDS).await?;
         check_record_owner(caller, &state, api::ListUserEvents::NEEDS, query.user.as_deref())?;
@@ -45,7 +40,7 @@ fn read_events(
     actor: &Actor,
     state: &State,
     query: &EventQuery,
-) -> Result<Vec<EventView>, AdminError> {
+) -> Result<Vec<EventView>> {
     let owner = query.user.as_ref().map(|name| RecordOwner::called(state, name)).transpose()?;
     let history = state.history();
     let begun = history.segments().next().map(|(_, segment)| segment.since);

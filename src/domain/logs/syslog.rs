@@ -8,22 +8,18 @@
 
 use std::io;
 use std::ops::{ControlFlow, Range};
-use std::sync::Arc;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use watchword_admin_kit::AdminError;
-use watchword_admin_kit::LeaderTask;
-use watchword_admin_kit::Replica;
 use watchword_admin_kit::address::{SYSLOG_PORT, host_and_port};
 use watchword_admin_kit::history::{attempt, audit};
+use watchword_admin_kit::{AdminError, LeaderTask, Replica, Result};
 use watchword_api::AttemptView;
 use watchword_base::clock::rfc3339;
-use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
-use watchword_base::output;
+use watchword_base::{compiled_here, output};
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
 use watchword_core::command::NoteForwarded;
 use watchword_core::directory::Trust;
@@ -61,7 +57,7 @@ impl LeaderTask for Syslog {
     const INTERVAL: Duration = PAUSE;
     const FAILURE: &str = "cannot record the syslog position; records may be sent twice";
 
-    async fn step(&mut self) -> Result<(), AdminError> {
+    async fn step(&mut self) -> Result<()> {
         loop {
             match self.forward().await {
                 Ok(true) => {}
@@ -99,7 +95,7 @@ impl Syslog {
     }
 
     /// Sends one batch. Returns whether there is more to send now.
-    async fn forward(&self) -> Result<bool, AdminError> {
+    async fn forward(&self) -> Result<bool> {
         let (next, end) =
             self.replica.cluster.look(|state| (state.forwarded(), state.history().next()));
         let Some(next) = next.filter(|_| self.replica.leads()) else {

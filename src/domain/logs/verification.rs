@@ -4,7 +4,7 @@ use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 
 use watchword_admin_kit::history::NodeHistory;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, IntegrityView};
 use watchword_base::compiled_here;
 use watchword_cluster::{
@@ -20,20 +20,13 @@ use crate::Logs;
 
 #[compiled_here]
 impl Handler<api::VerifyHistory> for Logs {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::VerifyHistory,
-    ) -> Result<IntegrityView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::VerifyHistory) -> Result<IntegrityView> {
         caller.state_for(api::VerifyHistory::NEEDS).await?;
         verify_archive(&caller.history, &caller.context.actor).await
     }
 }
 
-pub(crate) async fn verify_archive(
-    history: &NodeHistory,
-    actor: &Actor,
-) -> Result<IntegrityView, AdminError> {
+pub(crate) async fn verify_archive(history: &NodeHistory, actor: &Actor) -> Result<IntegrityView> {
     let gone = |state: &State| {
         let history = state.history();
         (history.first(), history.first_whole(), history.erased().collect::<Vec<_>>())

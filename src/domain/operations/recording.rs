@@ -4,7 +4,7 @@ use std::io::Cursor;
 
 use data_encoding::BASE64;
 use hound::{SampleFormat, WavReader, WavSpec};
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, RecordingView};
 use watchword_base::compiled_here;
 use watchword_core::command::{PutRecording, RemoveRecording};
@@ -16,11 +16,7 @@ use crate::Providers;
 
 #[compiled_here]
 impl Handler<api::PutRecording> for Providers {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::PutRecording,
-    ) -> Result<RecordingView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::PutRecording) -> Result<RecordingView> {
         let spec = op.body;
         let spoken = spoken(&spec.language, &spec.prompt)?;
         let file = BASE64.decode(spec.wav.as_bytes());
@@ -33,11 +29,7 @@ impl Handler<api::PutRecording> for Providers {
 
 #[compiled_here]
 impl Handler<api::ListRecordings> for Providers {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListRecordings,
-    ) -> Result<Vec<RecordingView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListRecordings) -> Result<Vec<RecordingView>> {
         let state = caller.state_for(api::ListRecordings::NEEDS).await?;
         Ok(state.recordings().map(|(spoken, sound)| view(spoken, sound)).collect())
     }
@@ -46,13 +38,13 @@ impl Handler<api::ListRecordings> for Providers {
 /// Removes a recording. Calls use the built-in one again.
 #[compiled_here]
 impl Handler<api::RemoveRecording> for Providers {
-    async fn handle(&self, caller: &Caller, op: api::RemoveRecording) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveRecording) -> Result<()> {
         let spoken = spoken(&op.language, &op.prompt)?;
         caller.propose(RemoveRecording { spoken }.into()).await
     }
 }
 
-fn spoken(language: &str, prompt: &str) -> Result<PromptKey, AdminError> {
+fn spoken(language: &str, prompt: &str) -> Result<PromptKey> {
     let language = language.parse();
     let language = language.map_err(|error| AdminError::invalid(format!("{error}")))?;
     let prompt = Prompt::parse(prompt).ok_or_else(|| {
@@ -68,7 +60,7 @@ fn view((language, prompt): PromptKey, sound: &Recording) -> RecordingView {
 }
 
 /// A WAV file in the form that phones use.
-fn read_wav(file: &[u8]) -> Result<Vec<u8>, AdminError> {
+fn read_wav(file: &[u8]) -> Result<Vec<u8>> {
     let malformed =
         |error: hound::Error| AdminError::field("wav", format!("not a valid WAV file: {error}"));
     let reader = WavReader::new(Cursor::new(file)).map_err(malformed)?;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use url::{Host, Url};
 use watchword_admin_kit::address::{SYSLOG_PORT, host_and_port};
 use watchword_admin_kit::error::done;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{
     self as api, Country, RetentionHoldView, SettingView, SettingsChangeView, SettingsEdit,
     SettingsView,
@@ -42,12 +42,12 @@ type SettingValues = Vec<(Arc<str>, Option<Value>)>;
 ///
 /// # Errors
 /// Names the limit that a value breaks.
-pub fn check_settings(edit: &SettingsEdit) -> Result<(), AdminError> {
+pub fn check_settings(edit: &SettingsEdit) -> Result<()> {
     values(edit).map(drop)
 }
 
-fn values(edit: &SettingsEdit) -> Result<SettingValues, AdminError> {
-    let value = |key: &str, text: &str| -> Result<Value, AdminError> {
+fn values(edit: &SettingsEdit) -> Result<SettingValues> {
+    let value = |key: &str, text: &str| -> Result<Value> {
         // Its own errors say more than those for texts.
         if ["alert.webhook", "alert.heartbeat_url"].contains(&key) && !text.is_empty() {
             check_webhook(text).map_err(|reason| invalid(key, format!("{key}: {reason}")))?;
@@ -71,7 +71,7 @@ fn values(edit: &SettingsEdit) -> Result<SettingValues, AdminError> {
 }
 
 /// Checks texts that must have a certain form.
-fn check_text(key: &str, text: &str) -> Result<(), AdminError> {
+fn check_text(key: &str, text: &str) -> Result<()> {
     let all = |fits: &dyn Fn(&str) -> bool| text.split(',').all(|one| fits(one.trim()));
     let (fits, expected) = match key.split_once(':').map_or(key, |(of_all, _)| of_all) {
         "portal.country" => (
@@ -111,7 +111,7 @@ fn check_webhook(url: &str) -> Result<(), String> {
 }
 
 /// Refuses addresses at which no passkey could work. The change may set `app.url`, too.
-fn check_passkey_origins(settings: &Settings, changes: &SettingValues) -> Result<(), AdminError> {
+fn check_passkey_origins(settings: &Settings, changes: &SettingValues) -> Result<()> {
     let new = |wanted: &str| {
         let (_, value) = changes.iter().find(|(key, _)| &**key == wanted)?;
         Some(value.as_ref().map(Value::to_string).unwrap_or_default())
@@ -127,7 +127,7 @@ fn check_passkey_origins(settings: &Settings, changes: &SettingValues) -> Result
     flaw.map_or(Ok(()), |flaw| Err(invalid("passkey.origins", format!("passkey.origins: {flaw}"))))
 }
 
-fn check_enrolment_networks(changes: &SettingValues) -> Result<(), AdminError> {
+fn check_enrolment_networks(changes: &SettingValues) -> Result<()> {
     for (key, value) in changes {
         if let ("enrolment.networks", Some(Value::Text(networks))) = (&**key, value)
             && let Err(item) = parse_networks(networks)
@@ -143,7 +143,7 @@ fn check_enrolment_networks(changes: &SettingValues) -> Result<(), AdminError> {
 }
 
 /// Refuses a preferred site at which no node could lead: most likely its name is mistyped.
-fn check_preferred_site(nodes: &Nodes, changes: &SettingValues) -> Result<(), AdminError> {
+fn check_preferred_site(nodes: &Nodes, changes: &SettingValues) -> Result<()> {
     let typed = changes.iter().find_map(|(key, value)| match value {
         Some(Value::Text(site)) if &**key == PREFERRED_SITE && !site.is_empty() => Some(site),
         _ => None,
@@ -177,7 +177,7 @@ fn is_colour(text: &str) -> bool {
 
 /// Returns `app.url` as browsers write its origin, because links, passkeys and the signatures of
 /// providers must agree with them letter by letter.
-fn origin(key: &str, text: &str) -> Result<String, AdminError> {
+fn origin(key: &str, text: &str) -> Result<String> {
     let invalid = |advice: &str| invalid(key, format!("{key} must be https://HOST[:PORT]{advice}"));
     let url = Url::parse(text).map_err(|_| invalid(""))?;
     let is_reachable = match url.host() {
@@ -276,11 +276,7 @@ fn change_view(change: &SettingsChange) -> SettingsChangeView {
 
 #[compiled_here]
 impl Handler<api::ListSettings> for ClusterSettings {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListSettings,
-    ) -> Result<SettingsView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListSettings) -> Result<SettingsView> {
         let state = caller.state_for(api::ListSettings::NEEDS).await?;
         Ok(settings_view(&state, sees_secrets(caller, &state)))
     }
@@ -288,11 +284,7 @@ impl Handler<api::ListSettings> for ClusterSettings {
 
 #[compiled_here]
 impl Handler<api::EditSettings> for ClusterSettings {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::EditSettings,
-    ) -> Result<SettingsView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EditSettings) -> Result<SettingsView> {
         let edit = op.body;
         if op.query.dry_run {
             return try_settings(caller, edit).await;
@@ -314,7 +306,7 @@ impl Handler<api::ListSettingsHistory> for ClusterSettings {
         &self,
         caller: &Caller,
         _: api::ListSettingsHistory,
-    ) -> Result<Vec<SettingsChangeView>, AdminError> {
+    ) -> Result<Vec<SettingsChangeView>> {
         let state = caller.state_for(api::ListSettingsHistory::NEEDS).await?;
         Ok(state.settings().history().iter().map(change_view).collect())
     }
@@ -322,11 +314,7 @@ impl Handler<api::ListSettingsHistory> for ClusterSettings {
 
 #[compiled_here]
 impl Handler<api::RollBackSettings> for ClusterSettings {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::RollBackSettings,
-    ) -> Result<SettingsView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RollBackSettings) -> Result<SettingsView> {
         let revision = op.revision;
         let state = caller.state_for(api::RollBackSettings::NEEDS).await?;
         let changes = state.settings().changes_back_to(revision).ok_or_else(|| {
@@ -345,7 +333,7 @@ fn sees_secrets(caller: &Caller, state: &State) -> bool {
 }
 
 /// Returns the settings as they would be after `edit`. Changes nothing.
-async fn try_settings(caller: &Caller, edit: SettingsEdit) -> Result<SettingsView, AdminError> {
+async fn try_settings(caller: &Caller, edit: SettingsEdit) -> Result<SettingsView> {
     let changes = checked_changes(caller, &edit).await?;
     let mut state = caller.state_for(api::ListSettings::NEEDS).await?;
     let (before, revision) = (state.clone(), state.settings().revision());
@@ -360,10 +348,7 @@ async fn try_settings(caller: &Caller, edit: SettingsEdit) -> Result<SettingsVie
 }
 
 /// The values of `edit`. `None`: all settings have them already.
-async fn checked_changes(
-    caller: &Caller,
-    edit: &SettingsEdit,
-) -> Result<Option<SettingValues>, AdminError> {
+async fn checked_changes(caller: &Caller, edit: &SettingsEdit) -> Result<Option<SettingValues>> {
     let changes = values(edit)?;
     // The history tells what was changed, and nothing else.
     let state = caller.state_for(api::EditSettings::NEEDS).await?;
@@ -387,7 +372,7 @@ async fn checked_changes(
 
 /// Refuses a limit that the nodes' clocks break now. It would take nodes out of service, and if
 /// they were a majority, nobody could undo the change.
-async fn check_clocks(caller: &Caller, limit: Option<&Value>) -> Result<(), AdminError> {
+async fn check_clocks(caller: &Caller, limit: Option<&Value>) -> Result<()> {
     let limit = match limit {
         Some(Value::Integer(seconds)) => *seconds,
         _ => Settings::default().clock_error_seconds_max(),
@@ -414,7 +399,7 @@ async fn change_settings(
     caller: &Caller,
     changes: SettingValues,
     if_revision: Option<u64>,
-) -> Result<SettingsView, AdminError> {
+) -> Result<SettingsView> {
     let before = caller.cluster.state();
     caller.propose(settings_command(caller, changes, if_revision).await?).await?;
     let view = caller.call(&ClusterSettings, api::ListSettings {}).await?;
@@ -426,7 +411,7 @@ async fn settings_command(
     caller: &Caller,
     changes: SettingValues,
     if_revision: Option<u64>,
-) -> Result<Command, AdminError> {
+) -> Result<Command> {
     if let Some((_, limit)) = changes.iter().find(|(key, _)| &**key == CLOCK_LIMIT) {
         check_clocks(caller, limit.as_ref()).await?;
     }
@@ -435,7 +420,7 @@ async fn settings_command(
 }
 
 /// What stops working because the settings have changed. Two of the answers need a look at all users.
-pub async fn warnings(before: State, after: State) -> Result<Vec<String>, AdminError> {
+pub async fn warnings(before: State, after: State) -> Result<Vec<String>> {
     let (old, new) = (before.settings(), after.settings());
     let has_moved = old.app_url() != new.app_url();
     let may_disable = old.inactive_days() != new.inactive_days();

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, AdministratorView, GrantView, GroupRoleView, RoleView};
 use watchword_base::{clock, compiled_here};
 use watchword_core::Refusal;
@@ -16,11 +16,7 @@ use crate::Roles;
 
 #[compiled_here]
 impl Handler<api::ListRoles> for Roles {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListRoles,
-    ) -> Result<Vec<RoleView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListRoles) -> Result<Vec<RoleView>> {
         let state = caller.state_for(api::ListRoles::NEEDS).await?;
         let view = |(name, purpose, allowed): (&str, &str, BTreeSet<Permission>)| RoleView {
             name: name.to_owned(),
@@ -34,7 +30,7 @@ impl Handler<api::ListRoles> for Roles {
 
 #[compiled_here]
 impl Handler<api::PutRole> for Roles {
-    async fn handle(&self, caller: &Caller, op: api::PutRole) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::PutRole) -> Result<()> {
         let permission = |name: &String| {
             Permission::parse(name).ok_or_else(|| {
                 let known = Permission::ALL.map(Permission::name).join(", ");
@@ -51,7 +47,7 @@ impl Handler<api::PutRole> for Roles {
 
 #[compiled_here]
 impl Handler<api::RemoveRole> for Roles {
-    async fn handle(&self, caller: &Caller, op: api::RemoveRole) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveRole) -> Result<()> {
         let name = op.name.as_str();
         caller.propose(RemoveRole { name: name.into() }.into()).await
     }
@@ -63,7 +59,7 @@ impl Handler<api::ListAdministrators> for Roles {
         &self,
         caller: &Caller,
         _: api::ListAdministrators,
-    ) -> Result<Vec<AdministratorView>, AdminError> {
+    ) -> Result<Vec<AdministratorView>> {
         let state = caller.state_for(api::ListAdministrators::NEEDS).await?;
         let all = state.administrators();
         let mut all: Vec<_> = all.filter_map(|(id, grants)| view(&state, id, grants)).collect();
@@ -78,7 +74,7 @@ impl Handler<api::AddAdministrator> for Roles {
         &self,
         caller: &Caller,
         op: api::AddAdministrator,
-    ) -> Result<AdministratorView, AdminError> {
+    ) -> Result<AdministratorView> {
         let (name, new) = (op.user.as_str(), op.body);
         let state = caller.state().await?;
         let (id, _) = caller.find_visible(&state, api::AddAdministrator::NEEDS, name)?;
@@ -99,11 +95,7 @@ impl Handler<api::AddAdministrator> for Roles {
 
 #[compiled_here]
 impl Handler<api::RemoveAdministrator> for Roles {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::RemoveAdministrator,
-    ) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveAdministrator) -> Result<()> {
         let (name, role) = (op.user.as_str(), op.query.role.as_deref());
         let state = caller.state().await?;
         let (id, _) = caller.find_visible(&state, api::RemoveAdministrator::NEEDS, name)?;
@@ -126,7 +118,7 @@ impl Handler<api::RemoveAdministrator> for Roles {
 }
 
 /// The role of a request, for a user or a group.
-pub(crate) fn parse_grant(state: &State, new: &GrantView) -> Result<Grant, AdminError> {
+pub(crate) fn parse_grant(state: &State, new: &GrantView) -> Result<Grant> {
     if !state.roles().any(|(name, ..)| name == new.role) {
         let known = state.roles().map(|(name, ..)| name).collect::<Vec<_>>().join(", ");
         let reason = format!("role {:?} not found; available roles: {known}", new.role);

@@ -5,10 +5,14 @@ use std::sync::Arc;
 
 use super::Situation;
 use super::front::Front;
+use crate::client::ClientPolicy;
 use crate::factor::Factor;
 use crate::id::CampaignId;
 use crate::login::attempt::Asker;
+use crate::provider::Medium;
+use crate::state::State;
 use crate::time::Timestamp;
+use crate::user::User;
 use crate::user::device::Device;
 use crate::user::strength::Unfit;
 
@@ -69,16 +73,8 @@ impl<'a> Situation<'a> {
     pub(super) fn obstacle_at(&self, front: Front, method: &Device) -> Option<Obstacle> {
         let Self { state, policy, now, .. } = *self;
         let Some((_, user)) = self.user else { return Some(Obstacle::NotAllowed) };
-        let needs_number = method.factor() == Factor::App && policy.number_matching;
-        // Other fronts without prompts send a push notification without a number.
-        let is_supported = front.takes(method.input()) && !(needs_number && front == Front::Soap);
-        let unfit = state.unfit(policy.second_factor_for(user), &policy.passkeys, method, now);
-        match unfit {
-            Some(Unfit::Factor) => return Some(Obstacle::NotAllowed),
-            _ if !is_supported => return Some(Obstacle::NotSupported),
-            Some(Unfit::Grade(_) | Unfit::Model) => return Some(Obstacle::OtherPasskey),
-            Some(Unfit::Waiting(until)) => return Some(Obstacle::Waiting(until)),
-            None => {}
+        if let Some(obstacle) = state.policy_obstacle(front, policy, user, method, now) {
+            return Some(obstacle);
         }
         if let Some((campaign, _)) = state.barring_campaign(self.asker, user, method, now) {
             return Some(Obstacle::Campaign(campaign));
@@ -87,10 +83,8 @@ impl<'a> Situation<'a> {
         let has_expired_pin = pin.is_some_and(|pin| pin.has_expired(now, state.settings()));
         if method.codes().is_some_and(<[_]>::is_empty) {
             Some(Obstacle::UsedUp)
-        } else if method.passkey().is_some() && state.passkey_domain().is_none() {
-            Some(Obstacle::NoPublicUrl)
-        } else if method.phone().is_some_and(|it| state.carriers(it.contact.into()).is_empty()) {
-            Some(Obstacle::NoProvider)
+        } else if let Some(obstacle) = state.setup_obstacle(method.factor()) {
+            Some(obstacle)
         } else if self.lacks_budget_for(method) {
             Some(Obstacle::GuessBudget)
         } else if has_expired_pin && !front.prompts() && needs_valid_pin(method) {
@@ -105,6 +99,39 @@ impl<'a> Situation<'a> {
         method.needs_guess_budget()
             && !matches!(self.asker, Asker::Trial(_))
             && self.user.is_some_and(|(id, _)| self.state.is_budget_spent(id))
+    }
+}
+
+impl State {
+    /// Why an application with this `front` and `policy` does not take the `method` of `user`.
+    pub fn policy_obstacle(
+        &self,
+        front: Front,
+        policy: &ClientPolicy,
+        user: &User,
+        method: &Device,
+        now: Timestamp,
+    ) -> Option<Obstacle> {
+        let needs_number = method.factor() == Factor::App && policy.number_matching;
+        // Other fronts without prompts send a push notification without a number.
+        let is_supported = front.takes(method.input()) && !(needs_number && front == Front::Soap);
+        match self.unfit(policy.second_factor_for(user), &policy.passkeys, method, now) {
+            Some(Unfit::Factor) => Some(Obstacle::NotAllowed),
+            _ if !is_supported => Some(Obstacle::NotSupported),
+            Some(Unfit::Grade(_) | Unfit::Model) => Some(Obstacle::OtherPasskey),
+            Some(Unfit::Waiting(until)) => Some(Obstacle::Waiting(until)),
+            None => None,
+        }
+    }
+
+    /// What the cluster lacks for any method of this kind.
+    pub fn setup_obstacle(&self, factor: Factor) -> Option<Obstacle> {
+        match factor {
+            Factor::Passkey if self.passkey_domain().is_none() => Some(Obstacle::NoPublicUrl),
+            Factor::Text if self.carriers(Medium::Text).is_empty() => Some(Obstacle::NoProvider),
+            Factor::Call if self.carriers(Medium::Call).is_empty() => Some(Obstacle::NoProvider),
+            _ => None,
+        }
     }
 }
 

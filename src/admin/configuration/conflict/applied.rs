@@ -4,8 +4,8 @@
 //! rename hides no change.
 
 use serde_json::{Value, json};
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::find::find_user;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_core::command::AppliedRecord;
 use watchword_core::settings::Settings;
 use watchword_keys::FingerprintKey;
@@ -33,7 +33,7 @@ pub(super) struct Digests<'a> {
 
 impl Digests<'_> {
     /// The keys under which the state keeps the record `name`, the most exact one first.
-    pub(super) fn places(&self, name: &str) -> Result<Vec<[u8; 16]>, AdminError> {
+    pub(super) fn places(&self, name: &str) -> Result<Vec<[u8; 16]>> {
         let names = match self.section {
             // A deleted group has only its name.
             Section::Groups => self.group_id(name).into_iter().chain([name.to_owned()]).collect(),
@@ -55,7 +55,7 @@ impl Digests<'_> {
         name: &str,
         given: Option<&Value>,
         earlier: Option<&AppliedRecord>,
-    ) -> Result<AppliedRecord, AdminError> {
+    ) -> Result<AppliedRecord> {
         let record = self.described(self.records, name)?;
         let mut values = Vec::new();
         for (field, value) in document::fields(record.as_ref()) {
@@ -80,7 +80,7 @@ impl Digests<'_> {
         &self,
         given: Option<&Value>,
         applied: &AppliedRecord,
-    ) -> Result<bool, AdminError> {
+    ) -> Result<bool> {
         let version = self.version(given)?;
         Ok(applied.versions.iter().skip(1).any(|earlier| *earlier == version))
     }
@@ -92,7 +92,7 @@ impl Digests<'_> {
         name: &str,
         fields: &[String],
         applied: &AppliedRecord,
-    ) -> Result<Vec<String>, AdminError> {
+    ) -> Result<Vec<String>> {
         let old = self.described(before, name)?;
         let new = self.described(self.records, name)?;
         let old = document::fields(old.as_ref());
@@ -113,7 +113,7 @@ impl Digests<'_> {
         old: Option<&&Value>,
         new: Option<&&Value>,
         applied: &AppliedRecord,
-    ) -> Result<bool, AdminError> {
+    ) -> Result<bool> {
         let was_applied = |item: &Value| {
             self.digest(field, item).map(|digest| applied.values.binary_search(&digest).is_ok())
         };
@@ -144,12 +144,12 @@ impl Digests<'_> {
         }
     }
 
-    fn described(&self, records: &Records<'_>, name: &str) -> Result<Option<Value>, AdminError> {
+    fn described(&self, records: &Records<'_>, name: &str) -> Result<Option<Value>> {
         let named = Digests { key: self.key, records, section: self.section };
         Ok(records.full(self.section, name)?.map(|record| named.with_group_ids(record)))
     }
 
-    fn version(&self, given: Option<&Value>) -> Result<Digest, AdminError> {
+    fn version(&self, given: Option<&Value>) -> Result<Digest> {
         self.digest("", &json!(given.cloned().map(|record| self.with_group_ids(record))))
     }
 
@@ -169,7 +169,7 @@ impl Digests<'_> {
         self.records.state.group_by_name(name).map(|(id, _)| id.to_string())
     }
 
-    fn digest(&self, field: &str, value: &Value) -> Result<Digest, AdminError> {
+    fn digest(&self, field: &str, value: &Value) -> Result<Digest> {
         let text = value.to_string();
         let fingerprint = self.key.fingerprint("value", &[field.as_bytes(), text.as_bytes()])?;
         fingerprint.0.first_chunk().copied().ok_or(AdminError::UnexpectedResult)

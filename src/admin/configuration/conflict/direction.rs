@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_admin_kit::caller::owner::Transition;
 use watchword_api::{ConfigurationAction, ConfigurationChange};
 use watchword_core::settings::{self, Kind, Setting};
@@ -93,7 +93,7 @@ pub(super) fn widening_fields(
     change: &ConfigurationChange,
     before: Option<&Value>,
     after: Option<&Value>,
-) -> Result<Vec<String>, AdminError> {
+) -> Result<Vec<String>> {
     let section = Section::named(&change.record.section)?;
     let name = change.record.name.as_str();
     let findings = widening::findings(transition, change)?;

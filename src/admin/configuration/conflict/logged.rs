@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::ConfigurationAction;
 use watchword_base::clock::rfc3339;
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
@@ -35,7 +35,7 @@ pub(super) struct Suspect {
 pub(super) async fn conflicts(
     cluster: &Cluster,
     suspects: Vec<Suspect>,
-) -> Result<BTreeMap<usize, String>, AdminError> {
+) -> Result<BTreeMap<usize, String>> {
     if suspects.is_empty() {
         return Ok(BTreeMap::new());
     }

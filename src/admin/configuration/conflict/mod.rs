@@ -9,8 +9,8 @@ mod direction;
 mod logged;
 
 use serde_json::Value;
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::caller::owner::Transition;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{ConfigurationAction, ConfigurationChange, ConfigurationSpec};
 use watchword_cluster::Cluster;
 use watchword_core::command::AppliedRecord;
@@ -40,7 +40,7 @@ impl<'a> Comparison<'a> {
         dictionary: &'a Dictionary,
         transition: &'a Transition,
         wanted: &'a ConfigurationSpec,
-    ) -> Result<Self, AdminError> {
+    ) -> Result<Self> {
         Ok(Self {
             before: Records { keys, dictionary, state: transition.before.clone() },
             after: Records { keys, dictionary, state: transition.after.clone() },
@@ -56,7 +56,7 @@ impl<'a> Comparison<'a> {
         cluster: &Cluster,
         changes: &mut [ConfigurationChange],
         events: Vec<Vec<Event>>,
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         if Mutant::ReapplyFile.is_active() {
             return Ok(());
         }
@@ -93,7 +93,7 @@ impl<'a> Comparison<'a> {
     pub(super) async fn applied_records(
         &self,
         changes: &[ConfigurationChange],
-    ) -> Result<Vec<([u8; 16], AppliedRecord)>, AdminError> {
+    ) -> Result<Vec<([u8; 16], AppliedRecord)>> {
         let mut found = Vec::new();
         let Some(key) = &self.key else { return Ok(found) };
         let listed = self.wanted.configuration.iter();
@@ -121,7 +121,7 @@ impl<'a> Comparison<'a> {
         &self,
         section: Section,
         change: &ConfigurationChange,
-    ) -> Result<Vec<String>, AdminError> {
+    ) -> Result<Vec<String>> {
         let before = self.before.full(section, &change.record.name)?;
         let after = self.after.full(section, &change.record.name)?;
         direction::widening_fields(self.transition, change, before.as_ref(), after.as_ref())
@@ -133,7 +133,7 @@ impl<'a> Comparison<'a> {
         change: &ConfigurationChange,
         fields: &[String],
         applied: &AppliedRecord,
-    ) -> Result<Option<String>, AdminError> {
+    ) -> Result<Option<String>> {
         let Some(key) = &self.key else { return Ok(None) };
         let name = &change.record.name;
         let digests = Digests { key, records: &self.after, section };
@@ -148,11 +148,7 @@ impl<'a> Comparison<'a> {
         Ok(Some(format!("{what} after the file was last applied")))
     }
 
-    fn last_applied(
-        &self,
-        section: Section,
-        name: &str,
-    ) -> Result<Option<&AppliedRecord>, AdminError> {
+    fn last_applied(&self, section: Section, name: &str) -> Result<Option<&AppliedRecord>> {
         let Some(key) = &self.key else { return Ok(None) };
         let places = Digests { key, records: &self.before, section }.places(name)?;
         Ok(places.iter().find_map(|place| self.before.state.applied_record(place)))
@@ -170,7 +166,7 @@ impl<'a> Comparison<'a> {
 }
 
 /// Refuses a plan that has conflicts, and names them all.
-pub(super) fn refuse(changes: &[ConfigurationChange]) -> Result<(), AdminError> {
+pub(super) fn refuse(changes: &[ConfigurationChange]) -> Result<()> {
     let mut errors = Vec::new();
     for ConfigurationChange { record, conflict, .. } in changes {
         let Some(conflict) = conflict else { continue };

@@ -3,8 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::find::find_user;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{self as api, GrantView, RoleFilter};
 use watchword_core::access::role::{Grant, is_built_in};
 use watchword_core::state::State;
@@ -27,7 +27,7 @@ pub(super) struct RoleChanges {
 }
 
 impl RoleChanges {
-    pub(super) fn between(stored: &[GrantView], wanted: &[GrantView]) -> Result<Self, AdminError> {
+    pub(super) fn between(stored: &[GrantView], wanted: &[GrantView]) -> Result<Self> {
         let is_twice =
             |one: &&GrantView| wanted.iter().filter(|it| it.role == one.role).count() > 1;
         if let Some(GrantView { role, .. }) = wanted.iter().find(is_twice) {
@@ -56,7 +56,7 @@ pub(super) fn describe_role(state: &State, name: &str) -> Option<Value> {
     Some(json!({ "permissions": Vec::from_iter(permissions.iter().map(|it| it.name())) }))
 }
 
-pub(super) async fn put_role(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
+pub(super) async fn put_role(admin: &Admin, put: Put<'_>) -> Result<()> {
     admin.call(api::PutRole { body: document::read_named(put.name, &put.wanted)? }).await
 }
 
@@ -65,10 +65,7 @@ pub(super) fn administrators(state: &State) -> Vec<String> {
     direct.map(|(user, _)| state.own_name(user).to_string()).collect()
 }
 
-pub(super) fn describe_administrator(
-    state: &State,
-    name: &str,
-) -> Result<Option<Value>, AdminError> {
+pub(super) fn describe_administrator(state: &State, name: &str) -> Result<Option<Value>> {
     let roles = assigned(state.grants(find_user(state, name)?.0));
     if roles.is_empty() {
         return Ok(None);
@@ -78,7 +75,7 @@ pub(super) fn describe_administrator(
     Ok(Some(record))
 }
 
-pub(super) async fn put_administrator(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
+pub(super) async fn put_administrator(admin: &Admin, put: Put<'_>) -> Result<()> {
     let Administrator { roles } = document::read(&put.wanted)?;
     if roles.is_empty() {
         return Err(AdminError::field("roles", "specify at least one role, or remove the entry"));

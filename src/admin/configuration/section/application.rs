@@ -1,9 +1,9 @@
 //! The section `applications`.
 
 use serde_json::{Value, json};
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::application::kind_of;
 use watchword_admin_kit::find::find_client;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{
     self as api, ClientEdit, ClientProtocol, ClientSpec, ClientType, STORED_SECRET,
 };
@@ -46,7 +46,7 @@ fn is_of_source(state: &State, id: ClientId) -> bool {
     state.source_of_client(id).is_some()
 }
 
-pub(super) fn describe(records: &Records<'_>, name: &str) -> Result<Option<Value>, AdminError> {
+pub(super) fn describe(records: &Records<'_>, name: &str) -> Result<Option<Value>> {
     let found = records.state.client_by_name(name);
     let Some((id, client)) = found.filter(|(id, _)| !is_of_source(&records.state, *id)) else {
         return Ok(None);
@@ -63,18 +63,14 @@ pub(super) fn describe(records: &Records<'_>, name: &str) -> Result<Option<Value
     Ok(Some(record))
 }
 
-fn record_of(records: &Records<'_>, client: &PutClient) -> Result<Value, AdminError> {
+fn record_of(records: &Records<'_>, client: &PutClient) -> Result<Value> {
     Ok(json!({
         "protocol": document::of(&protocol_of(&records.state, &client.fields)?)?,
         "policy": document::of(&policy_of(&records.state, records.dictionary, client))?,
     }))
 }
 
-fn secret_of(
-    records: &Records<'_>,
-    id: ClientId,
-    client: &Client,
-) -> Result<Option<Value>, AdminError> {
+fn secret_of(records: &Records<'_>, id: ClientId, client: &Client) -> Result<Option<Value>> {
     if let Some(radius) = client.radius() {
         return Ok(Some(document::secret(
             records.keys.open(Owner::ClientSecret(id), &radius.secret)?,
@@ -103,11 +99,7 @@ fn hide_reply_secrets(record: &mut Value, fields: &ClientFields) {
     }
 }
 
-pub(super) fn defaults(
-    records: &Records<'_>,
-    name: &str,
-    given: &Value,
-) -> Result<Value, AdminError> {
+pub(super) fn defaults(records: &Records<'_>, name: &str, given: &Value) -> Result<Value> {
     let (id, client) = find_client(&records.state, name)?;
     let kind = kind_of(&client.kind);
     let (mut blank, protocol) =
@@ -155,7 +147,7 @@ fn adjust_ldap_defaults(state: &State, stored: &LdapClient, given: &Value, defau
     }
 }
 
-pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
+pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<()> {
     let mut record = put.for_edit()?;
     let entry = document::take(&mut record, "", "catalogue");
     let mut spec: ClientSpec = document::read_named(put.name, &record)?;

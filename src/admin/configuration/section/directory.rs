@@ -1,7 +1,7 @@
 //! The section `directories`.
 
 use serde_json::Value;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_admin_kit::find::find_directory;
 use watchword_api::{self as api, DirectoryEdit, DirectorySpec};
 use watchword_core::state::State;
@@ -12,7 +12,7 @@ use super::{Put, Records};
 use crate::Admin;
 use crate::configuration::document;
 
-pub(super) fn describe(records: &Records<'_>, name: &str) -> Result<Option<Value>, AdminError> {
+pub(super) fn describe(records: &Records<'_>, name: &str) -> Result<Option<Value>> {
     let Some((id, directory)) = records.state.directory_by_name(name) else { return Ok(None) };
     let mut record = document::of(&fields_of(&directory.kind))?;
     if let Some(sealed) = directory.kind.secret() {
@@ -23,7 +23,7 @@ pub(super) fn describe(records: &Records<'_>, name: &str) -> Result<Option<Value
     Ok(Some(record))
 }
 
-pub(super) fn defaults(state: &State, name: &str, given: &Value) -> Result<Value, AdminError> {
+pub(super) fn defaults(state: &State, name: &str, given: &Value) -> Result<Value> {
     let (_, directory) = find_directory(state, name)?;
     let mut defaults = document::of(&fields_of(&blank(&directory.kind)))?;
     let has = |pointer: &str| given.pointer(pointer).is_some();
@@ -46,7 +46,7 @@ pub(super) fn defaults(state: &State, name: &str, given: &Value) -> Result<Value
     Ok(defaults)
 }
 
-pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
+pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<()> {
     let (name, fields) = (put.name.to_owned(), document::read(&put.for_edit()?)?);
     if put.stored.is_none() {
         return admin

@@ -3,8 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::directory::uuid;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{self as api, GrantView, GroupLinkSpec, GroupSpec, RoleFilter};
 use watchword_core::group::GroupOrigin;
 use watchword_core::state::State;
@@ -28,7 +28,7 @@ pub(super) fn is_from_scim(state: &State, name: &str) -> bool {
     source.is_some_and(|source| source.directory().is_none())
 }
 
-pub(super) fn describe(state: &State, name: &str) -> Result<Option<Value>, AdminError> {
+pub(super) fn describe(state: &State, name: &str) -> Result<Option<Value>> {
     let Some((_, group)) = state.group_by_name(name) else { return Ok(None) };
     let link = group.origin.as_ref().map(|origin| GroupLinkSpec {
         source: state.source_name(origin.source).to_string(),
@@ -44,7 +44,7 @@ pub(crate) fn link_text(origin: &GroupOrigin) -> &str {
     if origin.dn.is_empty() { &origin.name } else { &origin.dn }
 }
 
-pub(super) async fn put(admin: &Admin, state: &State, put: Put<'_>) -> Result<(), AdminError> {
+pub(super) async fn put(admin: &Admin, state: &State, put: Put<'_>) -> Result<()> {
     let (Group { link, roles }, name) = (document::read(&put.wanted)?, || put.name.to_owned());
     let stored = state.group_by_name(put.name).map(|(_, group)| group);
     if stored.is_none() {
@@ -94,7 +94,7 @@ fn is_linked(state: &State, origin: &GroupOrigin, link: &GroupLinkSpec) -> bool 
             .is_some_and(|group| names.iter().any(|it| it.eq_ignore_ascii_case(group)))
 }
 
-pub(super) async fn remove(admin: &Admin, state: &State, name: String) -> Result<(), AdminError> {
+pub(super) async fn remove(admin: &Admin, state: &State, name: String) -> Result<()> {
     if state.group_by_name(&name).is_some_and(|(_, group)| !group.grants.is_empty()) {
         admin
             .call(api::RemoveGroupRole { name: name.clone(), query: RoleFilter::default() })

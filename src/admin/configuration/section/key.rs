@@ -6,7 +6,7 @@ use std::time::UNIX_EPOCH;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{self as api, KeySpec};
 use watchword_base::clock::{self, rfc3339};
 use watchword_core::access::Holder;
@@ -46,7 +46,7 @@ pub(super) fn by_name(state: &State) -> BTreeMap<String, AccessId> {
     named.collect()
 }
 
-pub(super) fn describe(state: &State, name: &str) -> Result<Option<Value>, AdminError> {
+pub(super) fn describe(state: &State, name: &str) -> Result<Option<Value>> {
     let Some(key) = by_name(state).get(name).and_then(|id| state.accesses().get(*id)) else {
         return Ok(None);
     };
@@ -66,7 +66,7 @@ pub(super) fn describe(state: &State, name: &str) -> Result<Option<Value>, Admin
     Ok(Some(record))
 }
 
-pub(super) async fn put(admin: &Admin, state: &State, put: Put<'_>) -> Result<(), AdminError> {
+pub(super) async fn put(admin: &Admin, state: &State, put: Put<'_>) -> Result<()> {
     let Key { expires, .. } = document::read(&put.wanted)?;
     let seconds = expires.as_deref().map(seconds_until).transpose()?;
     if seconds == Some(0) {
@@ -84,7 +84,7 @@ pub(super) async fn put(admin: &Admin, state: &State, put: Put<'_>) -> Result<()
     admin.call(api::AddKey { name: application, body }).await.map(drop)
 }
 
-fn seconds_until(expires: &str) -> Result<u64, AdminError> {
+fn seconds_until(expires: &str) -> Result<u64> {
     let time = humantime::parse_rfc3339_weak(expires).ok();
     let since_epoch = time.and_then(|it| it.duration_since(UNIX_EPOCH).ok()).ok_or_else(|| {
         AdminError::field("expires", "expected a time in UTC, such as 2027-01-31T18:00:00Z")
@@ -92,7 +92,7 @@ fn seconds_until(expires: &str) -> Result<u64, AdminError> {
     Ok(since_epoch.as_secs().saturating_sub(clock::now().seconds()))
 }
 
-pub(super) async fn remove(admin: &Admin, state: &State, name: &str) -> Result<(), AdminError> {
+pub(super) async fn remove(admin: &Admin, state: &State, name: &str) -> Result<()> {
     // Its application may have taken it along.
     let Some(id) = by_name(state).remove(name) else { return Ok(()) };
     admin.call(api::RemoveKey { id: id.to_string() }).await

@@ -13,8 +13,8 @@ mod setting;
 mod source;
 
 use serde_json::Value;
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::find::find_user;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{self as api, InvalidRequest, Permission};
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
@@ -91,7 +91,7 @@ impl Section {
         }
     }
 
-    pub(super) fn named(name: &str) -> Result<Self, AdminError> {
+    pub(super) fn named(name: &str) -> Result<Self> {
         Self::ALL.into_iter().find(|section| section.name() == name).ok_or_else(|| {
             let known = Self::ALL.map(Self::name).join(", ");
             let reason = format!("unknown section {name:?}; valid sections: {known}");
@@ -197,7 +197,7 @@ impl Records<'_> {
     }
 
     /// Describes a record with all its fields, if it exists.
-    pub(super) fn full(&self, section: Section, name: &str) -> Result<Option<Value>, AdminError> {
+    pub(super) fn full(&self, section: Section, name: &str) -> Result<Option<Value>> {
         match section {
             Section::Roles => Ok(access::describe_role(&self.state, name)),
             Section::Directories => directory::describe(self, name),
@@ -214,18 +214,14 @@ impl Records<'_> {
     }
 
     /// The same without the fields that have their defaults.
-    pub(super) fn brief(&self, section: Section, name: &str) -> Result<Option<Value>, AdminError> {
+    pub(super) fn brief(&self, section: Section, name: &str) -> Result<Option<Value>> {
         let Some(record) = self.full(section, name)? else { return Ok(None) };
         let defaults = self.defaults(section, name, &record)?;
         Ok(Some(document::without_defaults(record, &defaults)))
     }
 
     /// The record as an export has it.
-    pub(super) fn exported(
-        &self,
-        section: Section,
-        name: &str,
-    ) -> Result<Option<Value>, AdminError> {
+    pub(super) fn exported(&self, section: Section, name: &str) -> Result<Option<Value>> {
         let Some(record) = self.brief(section, name)? else { return Ok(None) };
         let mut record = document::without_secrets(record);
         identity::add_id(&self.state, section, name, &mut record);
@@ -236,7 +232,7 @@ impl Records<'_> {
     }
 
     /// The values that an existing record gets for the fields that `given` lacks. Some fields rule out others.
-    fn defaults(&self, section: Section, name: &str, given: &Value) -> Result<Value, AdminError> {
+    fn defaults(&self, section: Section, name: &str, given: &Value) -> Result<Value> {
         match section {
             Section::Directories => directory::defaults(&self.state, name, given),
             Section::Sources => source::defaults(&self.state, name, given),
@@ -263,7 +259,7 @@ impl Admin {
         section: Section,
         name: &str,
         given: &Value,
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         if section != Section::Settings && !given.is_object() {
             return Err(AdminError::invalid("expected a table of fields"));
         }
@@ -301,7 +297,7 @@ impl Admin {
         records: &Records<'_>,
         section: Section,
         name: &str,
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         let name = name.to_owned();
         match section {
             Section::Roles => self.call(api::RemoveRole { name }).await,
@@ -327,13 +323,13 @@ impl Admin {
 
 impl Put<'_> {
     /// The fields for an operation that keeps the secrets which it does not get.
-    fn for_edit(&self) -> Result<Value, AdminError> {
+    fn for_edit(&self) -> Result<Value> {
         document::without_kept(self.wanted.clone(), self.stored.as_ref().unwrap_or(&Value::Null))
     }
 
     /// The fields for one that replaces the whole record. A stored secret must not go to another server or
     /// gain rights at the word of somebody who does not know it.
-    fn for_replacement(&self) -> Result<Value, AdminError> {
+    fn for_replacement(&self) -> Result<Value> {
         document::without_kept(self.wanted.clone(), &Value::Null)
     }
 

@@ -1,7 +1,7 @@
 //! The section `offline`. A record is a site for which offline mode is enabled.
 
 use serde_json::Value;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_api::{self as api, AloneSpec, DryRun};
 use watchword_core::state::State;
 use watchword_domain_operations::cluster::lease::{deputy_of, terms_at, view};
@@ -20,7 +20,7 @@ pub(super) fn stored_name(state: &State, site: &str) -> String {
     deputy_of(state, site).map_or_else(|| site.to_owned(), |deputy| view::site_of(state, deputy))
 }
 
-pub(super) fn describe(state: &State, site: &str) -> Result<Option<Value>, AdminError> {
+pub(super) fn describe(state: &State, site: &str) -> Result<Option<Value>> {
     let Some((deputy, terms)) = deputy_of(state, site).zip(terms_at(state, site)) else {
         return Ok(None);
     };
@@ -36,7 +36,7 @@ pub(super) fn describe(state: &State, site: &str) -> Result<Option<Value>, Admin
     Ok(Some(record))
 }
 
-pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
+pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<()> {
     let site = put.name.to_owned();
     let body = document::read(&put.wanted)?;
     admin.call(api::AllowAlone { site, query: DryRun::default(), body }).await.map(drop)

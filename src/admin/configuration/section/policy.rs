@@ -1,7 +1,7 @@
 //! The section `policies`.
 
 use serde_json::Value;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_api::{
     self as api, PolicyChange, PolicyRulesChange, SharedPolicyEdit, SharedPolicySpec,
 };
@@ -14,19 +14,19 @@ use super::Put;
 use crate::Admin;
 use crate::configuration::document;
 
-pub(super) fn describe(state: &State, name: &str) -> Result<Option<Value>, AdminError> {
+pub(super) fn describe(state: &State, name: &str) -> Result<Option<Value>> {
     state.policy_by_name(name).map(|(_, policy)| record_of(state, &policy.rules)).transpose()
 }
 
-pub(super) fn defaults(state: &State) -> Result<Value, AdminError> {
+pub(super) fn defaults(state: &State) -> Result<Value> {
     record_of(state, &PolicyRules::default())
 }
 
-fn record_of(state: &State, rules: &PolicyRules) -> Result<Value, AdminError> {
+fn record_of(state: &State, rules: &PolicyRules) -> Result<Value> {
     document::of(&rules_of(state, rules, Scope::Address))
 }
 
-pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
+pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<()> {
     let name = put.name.to_owned();
     let mut rules: PolicyRulesChange = document::read(&put.wanted)?;
     expiry::allow_past_dates(&mut rules.expiries);

@@ -1,7 +1,7 @@
 //! The section `providers`.
 
 use serde_json::Value;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{self as api, GatewaySpec, ProviderSpec, STORED_SECRET};
 use watchword_core::state::State;
 use watchword_domain_operations::provider::definition::spec_of;
@@ -18,7 +18,7 @@ const TEMPLATES: [&str; 2] = ["/gateway/http/form", "/gateway/http/json"];
 /// The same, if they have a query.
 const URLS: [&str; 2] = ["/gateway/http/url", "/gateway/voice/url"];
 
-pub(super) fn describe(records: &Records<'_>, name: &str) -> Result<Option<Value>, AdminError> {
+pub(super) fn describe(records: &Records<'_>, name: &str) -> Result<Option<Value>> {
     let providers = records.state.providers();
     let Some((id, provider)) = providers.iter().find(|(_, it)| *it.fields.name == *name) else {
         return Ok(None);
@@ -64,7 +64,7 @@ pub(super) fn add_position(state: &State, name: &str, record: &mut Value) {
 }
 
 /// Takes out what a file may say, but a provider's description lacks.
-pub(super) fn remove_unstored(wanted: &mut Value) -> Result<(), AdminError> {
+pub(super) fn remove_unstored(wanted: &mut Value) -> Result<()> {
     if document::take(wanted, "", POSITION).is_some_and(|it| !it.is_u64()) {
         return Err(AdminError::field(POSITION, "position must be a number, such as 1"));
     }
@@ -76,7 +76,7 @@ pub(super) fn remove_unstored(wanted: &mut Value) -> Result<(), AdminError> {
     Ok(())
 }
 
-pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
+pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<()> {
     let spec: ProviderSpec = document::read_named(put.name, &put.for_replacement()?)?;
     let had_password = put.stored.as_ref().is_some_and(|stored| stored.get("password").is_some());
     if had_password && spec.account.is_some() && spec.password.is_none() {

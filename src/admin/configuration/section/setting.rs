@@ -1,7 +1,7 @@
 //! The section `settings`. A record is one value, and only a setting that was set has one.
 
 use serde_json::Value;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{self as api, DryRun, STORED_SECRET, SettingsEdit, without_secret};
 use watchword_core::settings::{self, table};
 use watchword_core::state::State;
@@ -36,7 +36,7 @@ pub(super) fn describe(state: &State, key: &str) -> Option<Value> {
     })
 }
 
-pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
+pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<()> {
     let text = match put.wanted {
         Value::String(text) if text == STORED_SECRET => {
             return Err(AdminError::invalid("there is no stored secret to keep; supply it"));
@@ -49,11 +49,7 @@ pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<(), AdminError> {
 }
 
 /// `None` is the default.
-pub(super) async fn set(
-    admin: &Admin,
-    key: String,
-    value: Option<String>,
-) -> Result<(), AdminError> {
+pub(super) async fn set(admin: &Admin, key: String, value: Option<String>) -> Result<()> {
     let body = SettingsEdit { changes: [(key, value)].into(), if_revision: None };
     admin.call(api::EditSettings { query: DryRun::default(), body }).await.map(drop)
 }

@@ -4,8 +4,8 @@
 //! a name that somebody has edited.
 
 use serde_json::{Value, json};
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::find::find_source;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{self as api, EntryName, ScimSourceSpec, SourceEdit, SourceSpec};
 use watchword_core::state::State;
 use watchword_core::sync::{DirectorySource, SourceKind, SyncSource};
@@ -20,7 +20,7 @@ use super::Put;
 use crate::Admin;
 use crate::configuration::document;
 
-pub(super) fn describe(state: &State, name: &str) -> Result<Option<Value>, AdminError> {
+pub(super) fn describe(state: &State, name: &str) -> Result<Option<Value>> {
     let Some((_, source)) = state.source_by_name(name) else { return Ok(None) };
     let mut record = record_of(state, source)?;
     match &source.kind {
@@ -44,7 +44,7 @@ pub(super) fn describe(state: &State, name: &str) -> Result<Option<Value>, Admin
     Ok(Some(record))
 }
 
-fn record_of(state: &State, source: &SyncSource) -> Result<Value, AdminError> {
+fn record_of(state: &State, source: &SyncSource) -> Result<Value> {
     let mut record = document::of(&source_edit(state, source))?;
     if let Some(rules) = record.get_mut("rules") {
         document::prune(rules, &|value| document::is_empty(value) || value == false);
@@ -64,7 +64,7 @@ fn rule_entries(record: &mut Value) -> impl Iterator<Item = (&String, &mut Value
 
 /// Turns the names in rules into entries. Those that a stored rule has keep their ids, so that an unrelated
 /// change does not adopt another group of the same name.
-fn with_entries(state: &State, name: &str, record: &mut Value) -> Result<(), AdminError> {
+fn with_entries(state: &State, name: &str, record: &mut Value) -> Result<()> {
     let stored = state.source_by_name(name).and_then(|(_, it)| source_edit(state, it).rules);
     let known = stored.iter().flatten().flat_map(|rule| [&rule.group, &rule.container]).flatten();
     for (field, entry) in rule_entries(record) {
@@ -77,7 +77,7 @@ fn with_entries(state: &State, name: &str, record: &mut Value) -> Result<(), Adm
     Ok(())
 }
 
-pub(super) fn defaults(state: &State, name: &str, given: &Value) -> Result<Value, AdminError> {
+pub(super) fn defaults(state: &State, name: &str, given: &Value) -> Result<Value> {
     let (_, source) = find_source(state, name)?;
     let blank = match &source.kind {
         SourceKind::Scim { client } => new_scim_source(name, *client),
@@ -106,7 +106,7 @@ pub(super) fn defaults(state: &State, name: &str, given: &Value) -> Result<Value
     Ok(defaults)
 }
 
-pub(super) async fn put(admin: &Admin, state: &State, put: Put<'_>) -> Result<(), AdminError> {
+pub(super) async fn put(admin: &Admin, state: &State, put: Put<'_>) -> Result<()> {
     let (mut record, name) = (put.for_edit()?, || put.name.to_owned());
     let mut take = |field| {
         let text = document::take(&mut record, "", field).map(|it| document::read::<String>(&it));

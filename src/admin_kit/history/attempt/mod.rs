@@ -24,9 +24,9 @@ use self::origin::OriginFilter;
 use super::NodeHistory;
 use super::refusal_advice::{advice_at, eap_advice};
 use super::user_records::RecordOwner;
-use crate::AdminError;
 use crate::application::kind_of;
 use crate::find::find_client;
+use crate::{AdminError, Result};
 
 impl NodeHistory {
     /// One page, from memory and from the archive.
@@ -35,7 +35,7 @@ impl NodeHistory {
         state: &State,
         query: &AttemptQuery,
         reader: AttemptReader,
-    ) -> Result<Records<AttemptView>, AdminError> {
+    ) -> Result<Records<AttemptView>> {
         let (one, state, query) = (self.clone(), state.clone(), query.clone());
         let reading = watchword_cluster::off_thread(move || {
             let page = one.read_attempts(&state, &query, &reader)?;
@@ -67,7 +67,7 @@ impl NodeHistory {
         state: &State,
         number: u64,
         reader: &AttemptReader,
-    ) -> Result<Option<AttemptView>, AdminError> {
+    ) -> Result<Option<AttemptView>> {
         let (query, is_visible) = (AttemptQuery::default(), |user| reader.reads(state, user));
         let wanted = AttemptFilter::new(state, &query, &is_visible)?;
         if number < state.attempts().first() {
@@ -87,7 +87,7 @@ impl NodeHistory {
         state: &State,
         query: &AttemptQuery,
         reader: &AttemptReader,
-    ) -> Result<Records<AttemptView>, AdminError> {
+    ) -> Result<Records<AttemptView>> {
         let is_visible = |user| reader.reads(state, user);
         let mut wanted = AttemptFilter::new(state, query, &is_visible)?;
         if let AttemptReader::Themselves(user) = reader {
@@ -159,7 +159,7 @@ impl<'a> AttemptFilter<'a> {
         state: &State,
         query: &'a AttemptQuery,
         is_visible: &'a (dyn Fn(Option<UserId>) -> bool + Sync),
-    ) -> Result<Self, AdminError> {
+    ) -> Result<Self> {
         let owner = query.user.as_ref().map(|name| RecordOwner::called(state, name)).transpose()?;
         let client = query.client.as_deref().map(|name| find_client(state, name)).transpose()?;
         let (client, kept_since) = (client.map(|(id, _)| id), state.history_since());

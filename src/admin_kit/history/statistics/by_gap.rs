@@ -2,7 +2,7 @@
 //!
 //! A record does not name its rule. The node finds it in the state that it has when it reads the record.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
 use watchword_api::SECURITY_CHECK_DAYS;
 use watchword_core::history::record::Record;
@@ -10,6 +10,8 @@ use watchword_core::limits::DECISION_MS;
 use watchword_core::login::access::gap::Cover;
 use watchword_core::state::State;
 use watchword_core::time::{DAY_MS, Timestamp};
+
+use super::recent_attempts::RecentAttempts;
 
 /// A login that its client repeats after so many others counts twice.
 const RECENT_MAX: usize = 16_383;
@@ -19,8 +21,7 @@ const RECENT_MAX: usize = 16_383;
 pub struct GapCounts {
     /// By days since 1970.
     days: BTreeMap<u64, BTreeMap<Cover, u64>>,
-    /// The latest, each with its number. One that its client repeats counts once.
-    recent: VecDeque<(u64, Timestamp, Cover)>,
+    recent: RecentAttempts<Cover>,
 }
 
 impl GapCounts {
@@ -31,19 +32,14 @@ impl GapCounts {
             Record::Attempt { number, attempt } if attempt.decided().0 / DAY_MS >= first_day => {
                 let (Some(cover), time) = (state.cover(attempt), attempt.decided()) else { return };
                 self.count(time, cover.clone(), 1);
-                self.recent.push_back((*number, time, cover));
-                while let Some((_, oldest, _)) = self.recent.front()
-                    && (time.ms_since(*oldest) > DECISION_MS || self.recent.len() > RECENT_MAX)
-                {
-                    self.recent.pop_front();
-                }
+                self.recent.push(*number, time, Some(cover));
+                self.recent.trim(time, DECISION_MS, RECENT_MAX);
                 while self.days.first_key_value().is_some_and(|(day, _)| *day < first_day) {
                     self.days.pop_first();
                 }
             }
             Record::WentOn { attempt, .. } => {
-                let at = self.recent.binary_search_by_key(attempt, |(number, ..)| *number);
-                if let Some((_, time, cover)) = at.ok().and_then(|at| self.recent.remove(at)) {
+                if let Some((time, cover)) = self.recent.take_back(*attempt) {
                     self.count(time, cover, -1);
                 }
             }

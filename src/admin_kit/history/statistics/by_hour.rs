@@ -1,6 +1,6 @@
 //! How many logins have ended in which way, hour by hour, and how many there were in each minute.
 
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 
 use watchword_api::{ReasonCode, calling_code};
@@ -12,6 +12,7 @@ use watchword_core::time::Timestamp;
 use watchword_core::user::device::Phone;
 
 use super::by_gap::GapCounts;
+use super::recent_attempts::RecentAttempts;
 
 pub const HOUR_MS: u64 = 3_600_000;
 const MINUTE_MS: u64 = 60_000;
@@ -34,8 +35,7 @@ pub struct HourlyCounts {
     counts: BTreeMap<u64, HashMap<LoginResult, u64>>,
     /// All logins of each minute of these hours.
     minutes: BTreeMap<u64, [u32; 60]>,
-    /// The latest attempts, each with its number. If the login goes on, the attempt does not count.
-    recent: VecDeque<(u64, Timestamp, Option<LoginResult>)>,
+    recent: RecentAttempts<LoginResult>,
     /// The accepted logins of the last days, for the security check.
     pub gaps: GapCounts,
 }
@@ -50,19 +50,11 @@ impl HourlyCounts {
             {
                 let ending = LoginResult::of(state, attempt);
                 self.count(attempt.decided(), ending, 1);
-                self.recent.push_back((*number, attempt.decided(), Some(ending)));
-                while let Some((_, time, _)) = self.recent.front()
-                    && (attempt.time.ms_since(*time) > CHALLENGE_MS_MAX
-                        || self.recent.len() > RECENT_MAX)
-                {
-                    self.recent.pop_front();
-                }
+                self.recent.push(*number, attempt.decided(), Some(ending));
+                self.recent.trim(attempt.time, CHALLENGE_MS_MAX, RECENT_MAX);
             }
             Record::WentOn { attempt, .. } => {
-                let at = self.recent.binary_search_by_key(attempt, |(number, ..)| *number);
-                if let Some((_, time, ending)) = at.ok().and_then(|at| self.recent.get_mut(at))
-                    && let (time, Some(ending)) = (*time, ending.take())
-                {
+                if let Some((time, ending)) = self.recent.take_back(*attempt) {
                     self.count(time, ending, -1);
                 }
             }

@@ -11,6 +11,7 @@ mod by_group;
 pub mod by_hour;
 pub mod change_index;
 mod name_index;
+pub mod recent_attempts;
 
 use std::collections::HashMap;
 use std::ops::{ControlFlow, Range};
@@ -37,7 +38,7 @@ use self::by_hour::HourlyCounts;
 use self::change_index::{ChangeFilter, ChangeIndex};
 use self::name_index::NameFilter;
 use super::NodeHistory;
-use crate::AdminError;
+use crate::{AdminError, Result};
 
 /// Records that are read at once. A request reads so many itself, and does not wait for more.
 const STEP: u64 = 20_000;
@@ -211,8 +212,8 @@ impl NodeHistory {
     /// its archive.
     pub async fn with_statistics<T: Send + 'static>(
         &self,
-        work: impl FnOnce(Option<&StatisticsCache>) -> Result<T, AdminError> + Send + 'static,
-    ) -> Result<T, AdminError> {
+        work: impl FnOnce(Option<&StatisticsCache>) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
         if !self.shared_statistics.is_kept.swap(true, Ordering::Relaxed) {
             tokio::spawn(
                 self.stop.clone().run_until_cancelled_owned(self.clone().keep_statistics()),
@@ -240,7 +241,7 @@ impl NodeHistory {
     }
 
     /// Returns whether the cache is up to date. If not, a task goes on with it.
-    async fn update_statistics(&self) -> Result<bool, AdminError> {
+    async fn update_statistics(&self) -> Result<bool> {
         if self.shared_statistics.is_reading.load(Ordering::Relaxed) {
             return Ok(false);
         }
@@ -266,10 +267,7 @@ impl NodeHistory {
     }
 }
 
-async fn read_on(
-    shared_statistics: &Arc<SharedStatistics>,
-    cluster: &Cluster,
-) -> Result<bool, AdminError> {
+async fn read_on(shared_statistics: &Arc<SharedStatistics>, cluster: &Cluster) -> Result<bool> {
     let (shared_statistics, cluster) = (shared_statistics.clone(), cluster.clone());
     Ok(off_thread(move || shared_statistics.read_on(&cluster))
         .await

@@ -4,7 +4,7 @@ pub mod owner;
 
 use watchword_admin_kit::access::{PresentedSecret, digest};
 use watchword_admin_kit::find::find_client;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, KeyView, MadeKey};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
@@ -23,7 +23,7 @@ use crate::client::privacyidea;
 /// Gives a program a key. The client must be of the kind `sdk`, `adfs` or `privacyidea`.
 #[compiled_here]
 impl Handler<api::AddKey> for ApiKeys {
-    async fn handle(&self, caller: &Caller, op: api::AddKey) -> Result<MadeKey, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddKey) -> Result<MadeKey> {
         let (client, spec) = (op.name.as_str(), op.body);
         let state = caller.state().await?;
         let (client, record) = find_client(&state, client)?;
@@ -81,7 +81,7 @@ impl Handler<api::AddKey> for ApiKeys {
 
 #[compiled_here]
 impl Handler<api::ListKeys> for ApiKeys {
-    async fn handle(&self, caller: &Caller, _: api::ListKeys) -> Result<Vec<KeyView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListKeys) -> Result<Vec<KeyView>> {
         let state = caller.state_for(api::ListKeys::NEEDS).await?;
         let keys = state.accesses().iter().filter(|(_, access)| access.person().is_none());
         let mut keys: Vec<_> = keys.map(|(id, key)| key_view(&state, id, key)).collect();
@@ -94,13 +94,13 @@ impl Handler<api::ListKeys> for ApiKeys {
 
 #[compiled_here]
 impl Handler<api::RemoveKey> for ApiKeys {
-    async fn handle(&self, caller: &Caller, op: api::RemoveKey) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveKey) -> Result<()> {
         caller.end_access(&op.id).await
     }
 }
 
 /// The digest of the first certificate in a text.
-fn parse_certificate(text: &str) -> Result<[u8; 32], AdminError> {
+fn parse_certificate(text: &str) -> Result<[u8; 32]> {
     let certificates = parse_authorities(&[text.to_owned()])
         .map_err(|error| AdminError::field("certificate", error.to_string()))?;
     let first = certificates
@@ -109,7 +109,7 @@ fn parse_certificate(text: &str) -> Result<[u8; 32], AdminError> {
     Ok(sha256(first))
 }
 
-fn permission(name: &str) -> Result<Permission, AdminError> {
+fn permission(name: &str) -> Result<Permission> {
     Permission::parse(name.trim()).ok_or_else(|| {
         let known = Permission::ALL.map(Permission::name).join(", ");
         AdminError::field(

@@ -3,9 +3,8 @@
 
 use std::time::Duration;
 
-use watchword_admin_kit::LeaderTask;
 use watchword_admin_kit::access::key_owner::owner_commands;
-use watchword_admin_kit::{AdminError, Caller, Handler, Replica};
+use watchword_admin_kit::{AdminError, Caller, Handler, LeaderTask, Replica, Result};
 use watchword_api::{self as api, AlertCode, AlertView, KeyView};
 use watchword_base::compiled_here;
 use watchword_core::access::Holder;
@@ -22,7 +21,7 @@ const LOOK: Duration = Duration::from_secs(2);
 
 #[compiled_here]
 impl Handler<api::TakeOverKey> for ApiKeys {
-    async fn handle(&self, caller: &Caller, op: api::TakeOverKey) -> Result<KeyView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::TakeOverKey) -> Result<KeyView> {
         let unknown = || AdminError::NotFound { what: "API key", name: op.id.clone() };
         let key = op.id.parse().map_err(|_| unknown())?;
         let state = caller.state_for(api::TakeOverKey::NEEDS).await?;
@@ -79,7 +78,7 @@ impl LeaderTask for KeyOwnerLookup {
     const INTERVAL: Duration = LOOK;
     const FAILURE: &str = "cannot look up the owners of API keys";
 
-    async fn step(&mut self) -> Result<(), AdminError> {
+    async fn step(&mut self) -> Result<()> {
         let cluster = &self.replica.cluster;
         if !cluster.look(has_pending_owners) {
             return Ok(());

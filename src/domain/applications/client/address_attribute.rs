@@ -1,6 +1,6 @@
 //! The RADIUS attribute in which a client sends the user's address, by its name in the dictionaries.
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_core::client::AddressAttribute;
 use watchword_radius::dictionary::{DataType, Dictionary};
 
@@ -8,10 +8,7 @@ use super::invalid;
 use super::reply_rule::{attribute_id, attribute_name};
 
 /// Reads the name of an attribute. `None`: it is the usual one.
-pub(super) fn parse(
-    names: &Dictionary,
-    name: &str,
-) -> Result<Option<AddressAttribute>, AdminError> {
+pub(super) fn parse(names: &Dictionary, name: &str) -> Result<Option<AddressAttribute>> {
     let name = name.trim();
     if name.is_empty() {
         return Ok(None);

@@ -4,8 +4,8 @@
 
 use std::sync::Arc;
 
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::group::name_check::group_not_found;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{Advice, PolicyChange, Remedy, listed};
 use watchword_core::client::Client;
 use watchword_core::command::{ClientFields, PutClient};
@@ -15,11 +15,7 @@ use watchword_core::state::State;
 const FIELD: &str = "allowed_groups";
 
 /// Applies the change to the allowed groups of `put`, wherever its kind keeps them.
-pub(super) fn change(
-    state: &State,
-    change: &PolicyChange,
-    put: &mut PutClient,
-) -> Result<(), AdminError> {
+pub(super) fn change(state: &State, change: &PolicyChange, put: &mut PutClient) -> Result<()> {
     if change.groups.is_some() && change.allowed_groups.is_some() {
         return refuse("specify either allowed_groups or its earlier name groups, but not both");
     }
@@ -50,7 +46,7 @@ pub(super) fn change(
     Ok(())
 }
 
-fn parse(state: &State, names: &[String], old: &[Arc<str>]) -> Result<Arc<[Arc<str>]>, AdminError> {
+fn parse(state: &State, names: &[String], old: &[Arc<str>]) -> Result<Arc<[Arc<str>]>> {
     if names.is_empty() && !old.is_empty() {
         return refuse_empty();
     }
@@ -73,14 +69,14 @@ fn parse(state: &State, names: &[String], old: &[Arc<str>]) -> Result<Arc<[Arc<s
 }
 
 /// A script or template that yields no groups must not open an application to all users.
-pub fn refuse_empty<T>() -> Result<T, AdminError> {
+pub fn refuse_empty<T>() -> Result<T> {
     refuse(
         "the list of allowed groups is empty; specify at least one group, or explicitly allow all \
          users (allow_all_users)",
     )
 }
 
-fn refuse<T>(reason: impl Into<String>) -> Result<T, AdminError> {
+fn refuse<T>(reason: impl Into<String>) -> Result<T> {
     Err(AdminError::field(FIELD, reason))
 }
 

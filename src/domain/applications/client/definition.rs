@@ -1,9 +1,9 @@
 //! An application as the request that would add it, without its secret.
 
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::application::kind_of;
 use watchword_admin_kit::certificate::{TrustFields, digest_texts, pem_texts};
 use watchword_admin_kit::directory::first_factor_text;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{
     AdfsClientChange, ClientProtocol, ClientType, ClientView, EntraClientChange, ForwardAuthChange,
     LdapClientChange, OidcClientChange, PolicyChange, PolicyRulesChange, PrivacyIdeaChange,
@@ -26,11 +26,7 @@ use super::{address_attribute, disconnect, old_server, web};
 
 /// `client` as it would be if it had been added with only its required fields. A built-in one is as it was
 /// before any edit.
-pub fn with_defaults(
-    state: &State,
-    id: ClientId,
-    client: &Client,
-) -> Result<PutClient, AdminError> {
+pub fn with_defaults(state: &State, id: ClientId, client: &Client) -> Result<PutClient> {
     if let Some(original) = state.unedited_client(id) {
         return Ok(PutClient::of(id, original));
     }
@@ -136,7 +132,7 @@ pub fn rules_of(state: &State, rules: &PolicyRules, usual_scope: Scope) -> Polic
 }
 
 /// Every field of its protocol.
-pub fn protocol_of(state: &State, fields: &ClientFields) -> Result<ClientProtocol, AdminError> {
+pub fn protocol_of(state: &State, fields: &ClientFields) -> Result<ClientProtocol> {
     Ok(match fields {
         ClientFields::Radius(radius) => ClientProtocol::Radius(RadiusChange {
             addresses: Some(texts(&radius.addresses)),

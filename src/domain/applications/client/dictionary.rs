@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 use std::sync::{Arc, LazyLock};
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, AttributeView, DictionaryView};
 use watchword_base::compiled_here;
 use watchword_base::text::with_plain_ends;
@@ -27,11 +27,7 @@ static BUILT_IN: LazyLock<Result<Dictionary, DictionaryError>> =
 
 #[compiled_here]
 impl Handler<api::PutDictionary> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::PutDictionary,
-    ) -> Result<DictionaryView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::PutDictionary) -> Result<DictionaryView> {
         let spec = op.body;
         // Check this before reading anything of the text.
         if spec.text.len() > DICTIONARY_BYTES_MAX {
@@ -69,7 +65,7 @@ impl Handler<api::ListDictionaries> for Applications {
         &self,
         caller: &Caller,
         _: api::ListDictionaries,
-    ) -> Result<Vec<DictionaryView>, AdminError> {
+    ) -> Result<Vec<DictionaryView>> {
         let state = caller.state_for(api::ListDictionaries::NEEDS).await?;
         let (_, notes) = read(texts(&state, ""))?;
         Ok(texts(&state, "").map(|(name, text)| view(name, text, &notes)).collect())
@@ -78,11 +74,7 @@ impl Handler<api::ListDictionaries> for Applications {
 
 #[compiled_here]
 impl Handler<api::ShowDictionary> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowDictionary,
-    ) -> Result<DictionaryView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowDictionary) -> Result<DictionaryView> {
         let name = op.name.as_str();
         let state = caller.state_for(api::ShowDictionary::NEEDS).await?;
         let found = state.dictionary(name).ok_or_else(|| unknown(name))?;
@@ -93,7 +85,7 @@ impl Handler<api::ShowDictionary> for Applications {
 /// Removes a dictionary. Settings that were written with its names stay as they are.
 #[compiled_here]
 impl Handler<api::RemoveDictionary> for Applications {
-    async fn handle(&self, caller: &Caller, op: api::RemoveDictionary) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveDictionary) -> Result<()> {
         let name = op.name.as_str();
         let state = caller.state().await?;
         state.dictionary(name).ok_or_else(|| unknown(name))?;
@@ -107,11 +99,7 @@ impl Handler<api::RemoveDictionary> for Applications {
 
 #[compiled_here]
 impl Handler<api::FindAttributes> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::FindAttributes,
-    ) -> Result<Vec<AttributeView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::FindAttributes) -> Result<Vec<AttributeView>> {
         let dictionary = names(&caller.state_for(api::FindAttributes::NEEDS).await?)?;
         let found = dictionary.find(&op.text).take(FOUND_MAX);
         Ok(found.map(|definition| attribute_view(&dictionary, definition)).collect())
@@ -120,7 +108,7 @@ impl Handler<api::FindAttributes> for Applications {
 
 /// The names in the dictionaries of `state`. If this release does not understand them, it uses the
 /// built-in table alone, and shows some attributes by their numbers.
-pub fn names(state: &State) -> Result<Cow<'static, Dictionary>, AdminError> {
+pub fn names(state: &State) -> Result<Cow<'static, Dictionary>> {
     if state.dictionaries().next().is_some()
         && let Ok((names, _)) = read(texts(state, ""))
     {
@@ -131,7 +119,7 @@ pub fn names(state: &State) -> Result<Cow<'static, Dictionary>, AdminError> {
 
 fn read<'a>(
     files: impl IntoIterator<Item = (&'a str, &'a str)>,
-) -> Result<(Dictionary, Vec<Note>), AdminError> {
+) -> Result<(Dictionary, Vec<Note>)> {
     Dictionary::read(files).map_err(|error| AdminError::invalid(error.to_string()))
 }
 

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{
     Advice, DISCONNECT_ATTRIBUTES, DISCONNECT_LIMIT_DEFAULT, DISCONNECT_PORT_DEFAULT,
     DISCONNECT_PRESETS, DisconnectPreset, DisconnectView, PolicyChange, Remedy,
@@ -30,7 +30,7 @@ pub(super) fn warning(before: &State, after: &State, id: ClientId) -> Option<Adv
 pub(super) fn changed(
     change: &PolicyChange,
     old: Option<&DisconnectRule>,
-) -> Result<Option<Arc<DisconnectRule>>, AdminError> {
+) -> Result<Option<Arc<DisconnectRule>>> {
     let attributes = match (change.disconnect.as_deref().map(str::trim), old) {
         (Some("" | "none"), _) | (None, None) => return check_unused(change).map(|()| None),
         (Some(text), _) => parse_attributes(text)?,
@@ -81,7 +81,7 @@ pub(super) fn view(rule: &DisconnectRule) -> DisconnectView {
     }
 }
 
-fn check_unused(change: &PolicyChange) -> Result<(), AdminError> {
+fn check_unused(change: &PolicyChange) -> Result<()> {
     if change.disconnect_address.is_some()
         || change.disconnect_port.is_some()
         || change.disconnect_limit.is_some()
@@ -92,7 +92,7 @@ fn check_unused(change: &PolicyChange) -> Result<(), AdminError> {
     Ok(())
 }
 
-fn parse_attributes(text: &str) -> Result<Arc<[SessionAttribute]>, AdminError> {
+fn parse_attributes(text: &str) -> Result<Arc<[SessionAttribute]>> {
     if let Some(preset) =
         DISCONNECT_PRESETS.iter().find(|preset| preset.id.eq_ignore_ascii_case(text))
     {
@@ -129,7 +129,7 @@ fn parse_attributes(text: &str) -> Result<Arc<[SessionAttribute]>, AdminError> {
     Ok(attributes.into())
 }
 
-fn parse_target(text: &str) -> Result<DisconnectTarget, AdminError> {
+fn parse_target(text: &str) -> Result<DisconnectTarget> {
     let address =
         text.parse::<IpAddr>().ok().filter(|it| !it.is_unspecified() && !it.is_multicast());
     match (text, address) {

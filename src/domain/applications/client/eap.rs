@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::certificate::eap_defects;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{Advice, ClientType, Remedy, listed};
 use watchword_core::client::{Client, ClientPolicy, EapMethod, FirstFactor, Source};
 use watchword_core::directory::DirectoryKind;
 use watchword_core::state::State;
 
-pub(super) fn parse(names: &[String]) -> Result<Arc<[EapMethod]>, AdminError> {
+pub(super) fn parse(names: &[String]) -> Result<Arc<[EapMethod]>> {
     let mut methods = Vec::new();
     for name in names.iter().map(|name| name.trim()) {
         let Some(method) = EapMethod::named(name) else {
@@ -24,7 +24,7 @@ pub(super) fn parse(names: &[String]) -> Result<Arc<[EapMethod]>, AdminError> {
 }
 
 /// Refuses methods that could never work for such a client.
-pub(super) fn check(kind: ClientType, policy: &ClientPolicy) -> Result<(), AdminError> {
+pub(super) fn check(kind: ClientType, policy: &ClientPolicy) -> Result<()> {
     if policy.eap.is_empty() {
         Ok(())
     } else if !matches!(kind, ClientType::Radius | ClientType::Radsec) {

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use std::mem::discriminant;
 use std::sync::Arc;
 
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::user::end_date::{last_day, parse_end_date};
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{Advice, ClientView, ExemptionExpiry, ExpiringExemption, PolicyChange};
 use watchword_base::{clock, sender};
 use watchword_core::client::{Expiring, Expiry, PolicyRules};
@@ -21,7 +21,7 @@ pub(super) fn changed(
     typed: Option<&[ExemptionExpiry]>,
     old: &PolicyRules,
     new: &PolicyRules,
-) -> Result<Arc<[Expiry]>, AdminError> {
+) -> Result<Arc<[Expiry]>> {
     let mut expiries = match typed {
         Some([]) => return Ok([].into()),
         Some(typed) => parse(state, typed, new)?,
@@ -105,11 +105,7 @@ fn inherited_end(added: &Expiring, old: &PolicyRules, new: &PolicyRules) -> Opti
 }
 
 /// Reads the expiries for `rules`, which still have the earlier ones.
-fn parse(
-    state: &State,
-    typed: &[ExemptionExpiry],
-    rules: &PolicyRules,
-) -> Result<Vec<Expiry>, AdminError> {
+fn parse(state: &State, typed: &[ExemptionExpiry], rules: &PolicyRules) -> Result<Vec<Expiry>> {
     let mut expiries: Vec<Expiry> = Vec::new();
     for one in typed {
         let of = exemption(one)?;
@@ -133,7 +129,7 @@ fn parse(
     Ok(expiries)
 }
 
-fn exemption(typed: &ExemptionExpiry) -> Result<Expiring, AdminError> {
+fn exemption(typed: &ExemptionExpiry) -> Result<Expiring> {
     use ExpiringExemption as Kind;
     Ok(match (typed.exemption, typed.name.as_deref().map(str::trim)) {
         (Kind::PasswordOnly, None) => Expiring::PasswordOnly,
@@ -159,7 +155,7 @@ fn exemption(typed: &ExemptionExpiry) -> Result<Expiring, AdminError> {
     })
 }
 
-fn refuse<T>(reason: impl Into<String>) -> Result<T, AdminError> {
+fn refuse<T>(reason: impl Into<String>) -> Result<T> {
     Err(AdminError::field("expiries", reason))
 }
 

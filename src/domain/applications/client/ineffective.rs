@@ -3,7 +3,7 @@
 //! A request that sets one is refused. An application that has one already, or gets it from a shared policy,
 //! keeps working, and shows a warning.
 
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::{Advice, listed};
 use watchword_core::client::{
     Client, ClientPolicy, ExemptionScope, FirstFactor, OidcClient, PORTAL, Pace, SecondFactor,
@@ -121,11 +121,7 @@ const SIGN_IN_SETTINGS: &[Setting] = &[
 ];
 
 /// Refuses an option that `put` sets or changes, and that cannot take effect.
-pub(super) fn check_effective(
-    caller: &Caller,
-    state: &State,
-    put: &PutClient,
-) -> Result<(), AdminError> {
+pub(super) fn check_effective(caller: &Caller, state: &State, put: &PutClient) -> Result<()> {
     let stored = state.client(put.id);
     // An export of an existing cluster must apply to a new one. The plan shows the warning.
     if caller.is_applying_file && stored.is_none_or(|client| client.revision == 0) {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::host::ldap_ports::refuse_loop;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::{
     ClientEdit, ClientProtocol, ClientView, LdapClientChange, LdapClientView, PolicyChange,
 };
@@ -32,7 +32,7 @@ pub(super) struct Behind<'a> {
 
 impl<'a> Behind<'a> {
     /// `None` for Watchword's own users. Refuses any other first factor than these two.
-    pub(super) fn of(state: &'a State, policy: &ClientPolicy) -> Result<Option<Self>, AdminError> {
+    pub(super) fn of(state: &'a State, policy: &ClientPolicy) -> Result<Option<Self>> {
         let id = match *policy.first_factor.sources() {
             [Source::Local] => return Ok(None),
             [Source::Directory(id)] => id,
@@ -61,7 +61,7 @@ pub(super) async fn new_ldap_client(
     id: ClientId,
     policy: &ClientPolicy,
     change: &LdapClientChange,
-) -> Result<LdapClient, AdminError> {
+) -> Result<LdapClient> {
     let client =
         changed(&LdapClient { allows_listing: true, ..LdapClient::new([].into()) }, change)?;
     refuse_shared_address(state, id, &client)?;
@@ -79,7 +79,7 @@ pub(super) async fn edited_lookup_accounts(
     caller: &Caller,
     name: &str,
     edit: &ClientEdit,
-) -> Result<Option<Arc<[LookupAccount]>>, AdminError> {
+) -> Result<Option<Arc<[LookupAccount]>>> {
     let names = match &edit.protocol {
         Some(ClientProtocol::Ldap(change)) => change.lookup_accounts.as_deref(),
         _ => None,
@@ -115,7 +115,7 @@ async fn lookup_accounts(
     behind: Option<Behind<'_>>,
     names: &[String],
     known: &[LookupAccount],
-) -> Result<Arc<[LookupAccount]>, AdminError> {
+) -> Result<Arc<[LookupAccount]>> {
     if names.len() > LOOKUP_ACCOUNTS_MAX {
         let (what, max) = (Countable::LookupAccounts, LOOKUP_ACCOUNTS_MAX as u64);
         return Err(Refusal::TooMany { what, max }.into());
@@ -147,7 +147,7 @@ async fn find_lookup_account(
     state: &State,
     behind: Option<Behind<'_>>,
     name: &str,
-) -> Result<LookupAccount, AdminError> {
+) -> Result<LookupAccount> {
     // The directory may be only in a draft, which sign-ins do not know.
     let found = match behind.and_then(|it| Some((it.id, state.directory(it.id)?))) {
         Some((id, directory)) => {
@@ -175,7 +175,7 @@ async fn find_lookup_account(
 }
 
 /// The state refuses this, too, but cannot say what to do about two applications on one host.
-fn refuse_shared_address(state: &State, id: ClientId, new: &LdapClient) -> Result<(), AdminError> {
+fn refuse_shared_address(state: &State, id: ClientId, new: &LdapClient) -> Result<()> {
     // A repeated request finds its own client.
     for (_, other) in state.clients().filter(|(other, _)| *other != id) {
         let Some(held) = other.ldap() else { continue };
@@ -196,7 +196,7 @@ fn refuse_shared_address(state: &State, id: ClientId, new: &LdapClient) -> Resul
 }
 
 /// An application that asks a directory today should go on seeing that directory.
-pub(super) fn usual_first_factor(state: &State) -> Result<FirstFactor, AdminError> {
+pub(super) fn usual_first_factor(state: &State) -> Result<FirstFactor> {
     let speaking = state.directories().filter(|(_, it)| matches!(it.kind, DirectoryKind::Ldap(_)));
     let speaking: Vec<_> = speaking.map(|(id, directory)| (id, &*directory.name)).collect();
     match speaking.as_slice() {
@@ -222,7 +222,7 @@ pub(super) fn fitted_policy(
     state: &State,
     change: &PolicyChange,
     mut policy: ClientPolicy,
-) -> Result<ClientPolicy, AdminError> {
+) -> Result<ClientPolicy> {
     Behind::of(state, &policy)?;
     if policy.number_matching {
         return Err(AdminError::field(
@@ -268,10 +268,7 @@ pub(super) fn fitted_policy(
 }
 
 /// `old` with these changes, except for its lookup accounts.
-pub(super) fn changed(
-    old: &LdapClient,
-    change: &LdapClientChange,
-) -> Result<LdapClient, AdminError> {
+pub(super) fn changed(old: &LdapClient, change: &LdapClientChange) -> Result<LdapClient> {
     let addresses = match &change.addresses {
         Some(addresses) => parse_addresses(addresses)?,
         None => old.addresses.clone(),

@@ -35,7 +35,7 @@ use watchword_admin_kit::application::{exception_kinds, kind_of};
 use watchword_admin_kit::caller::record_version::versioned;
 use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::group::empty_groups;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, ClientEdit, ClientProtocol, ClientSpec, ClientView, Versioned};
 use watchword_auth::SecretAge;
 use watchword_base::{compiled_here, sender};
@@ -61,21 +61,13 @@ use crate::policy::exempt_users::exempt_users;
 
 #[compiled_here]
 impl Handler<api::AddApplication> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::AddApplication,
-    ) -> Result<ClientView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddApplication) -> Result<ClientView> {
         add_client(caller, op.body, "").await
     }
 }
 
 /// `entry` is that of the catalogue, or empty.
-async fn add_client(
-    caller: &Caller,
-    spec: ClientSpec,
-    entry: &str,
-) -> Result<ClientView, AdminError> {
+async fn add_client(caller: &Caller, spec: ClientSpec, entry: &str) -> Result<ClientView> {
     let state = caller.state().await?;
     let id = ClientId(caller.draw()?);
     let (kind, secret) = (spec.protocol.kind(), draw_oidc_secret(caller, Some(&spec.protocol))?);
@@ -122,7 +114,7 @@ async fn show_changed(
     name: String,
     change: Option<&ClientProtocol>,
     secret: String,
-) -> Result<Versioned<ClientView>, AdminError> {
+) -> Result<Versioned<ClientView>> {
     let Versioned { version, record } =
         caller.call(&Applications, api::ShowApplication { name }).await?;
     let mut record =
@@ -144,16 +136,12 @@ pub(crate) async fn client_edit(
     state: &State,
     name: &str,
     edit: ClientEdit,
-) -> Result<Command, AdminError> {
+) -> Result<Command> {
     let inputs = edit_inputs(caller, name, &edit).await?;
     Ok(EditClient(edited_client(caller, state, name, &edit, &inputs)?).into())
 }
 
-async fn edit_inputs(
-    caller: &Caller,
-    name: &str,
-    edit: &ClientEdit,
-) -> Result<EditInputs, AdminError> {
+async fn edit_inputs(caller: &Caller, name: &str, edit: &ClientEdit) -> Result<EditInputs> {
     let lookup_accounts = edited_lookup_accounts(caller, name, edit).await?;
     let oidc_secret = draw_oidc_secret(caller, edit.protocol.as_ref())?;
     let kept_secret = secret_to_keep(caller, name, edit.protocol.as_ref()).await?;
@@ -166,7 +154,7 @@ fn edited_client(
     name: &str,
     edit: &ClientEdit,
     inputs: &EditInputs,
-) -> Result<PutClient, AdminError> {
+) -> Result<PutClient> {
     let (id, client) = find_client(state, name)?;
     let policy = policy::of_edited_client(state, client, &edit.policy)?;
     policy::check_browser_rules(id, kind_of(&client.kind), &policy)?;
@@ -200,7 +188,7 @@ impl Handler<api::EditApplication> for Applications {
         &self,
         caller: &Caller,
         op: api::EditApplication,
-    ) -> Result<Versioned<ClientView>, AdminError> {
+    ) -> Result<Versioned<ClientView>> {
         let (name, edit) = (op.name.as_str(), op.body);
         let inputs = edit_inputs(caller, name, &edit).await?;
         let before = caller.state().await?;
@@ -232,18 +220,14 @@ impl Handler<api::EditApplication> for Applications {
         &self,
         caller: &Caller,
         op: api::EditApplication,
-    ) -> Result<Versioned<ClientView>, AdminError> {
+    ) -> Result<Versioned<ClientView>> {
         let secret = draw_oidc_secret(caller, op.body.protocol.as_ref())?;
         let name = op.body.name.map_or(op.name, |name| name.trim().to_owned());
         show_changed(caller, name, op.body.protocol.as_ref(), secret).await
     }
 }
 
-fn expiry_warnings(
-    state: &State,
-    name: &str,
-    edit: &ClientEdit,
-) -> Result<Vec<api::Advice>, AdminError> {
+fn expiry_warnings(state: &State, name: &str, edit: &ClientEdit) -> Result<Vec<api::Advice>> {
     let (_, client) = find_client(state, name)?;
     let new = policy::of_edited_client(state, client, &edit.policy)?.rules();
     let typed = edit.policy.expiries.as_deref();
@@ -252,7 +236,7 @@ fn expiry_warnings(
 
 #[compiled_here]
 impl Handler<api::RemoveApplication> for Applications {
-    async fn handle(&self, caller: &Caller, op: api::RemoveApplication) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveApplication) -> Result<()> {
         let name = op.name.as_str();
         let (client, _) = find_client(&caller.state().await?, name)?;
         if [CONSOLE, PORTAL].contains(&client) {
@@ -270,7 +254,7 @@ impl Handler<api::ShowApplication> for Applications {
         &self,
         caller: &Caller,
         op: api::ShowApplication,
-    ) -> Result<Versioned<ClientView>, AdminError> {
+    ) -> Result<Versioned<ClientView>> {
         let state = caller.state_for(api::ShowApplication::NEEDS).await?;
         let (id, client) = find_client(&state, &op.name)?;
         let mut shown = view(&state, &*names(&state)?, id, client);
@@ -298,11 +282,7 @@ impl Handler<api::ShowApplication> for Applications {
 
 #[compiled_here]
 impl Handler<api::ListApplications> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListApplications,
-    ) -> Result<Vec<ClientView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListApplications) -> Result<Vec<ClientView>> {
         let state = caller.state_for(api::ListApplications::NEEDS).await?;
         let names = names(&state)?;
         let clients = state.clients().map(|(id, client)| view(&state, &names, id, client));
@@ -319,7 +299,7 @@ impl Handler<api::ReplaceApplication> for Applications {
         &self,
         caller: &Caller,
         op: api::ReplaceApplication,
-    ) -> Result<Versioned<ClientView>, AdminError> {
+    ) -> Result<Versioned<ClientView>> {
         self.handle(caller, api::EditApplication { name: op.name, body: op.body }).await
     }
 
@@ -327,13 +307,13 @@ impl Handler<api::ReplaceApplication> for Applications {
         &self,
         caller: &Caller,
         op: api::ReplaceApplication,
-    ) -> Result<Versioned<ClientView>, AdminError> {
+    ) -> Result<Versioned<ClientView>> {
         self.recall(caller, api::EditApplication { name: op.name, body: op.body }).await
     }
 }
 
 /// Addresses and ranges; a bare address is a range of one.
-fn parse_addresses(texts: &[String]) -> Result<Arc<[IpNet]>, AdminError> {
+fn parse_addresses(texts: &[String]) -> Result<Arc<[IpNet]>> {
     texts
         .iter()
         .map(|text| {
@@ -391,6 +371,6 @@ fn view(state: &State, names: &Dictionary, id: ClientId, client: &Client) -> Cli
     }
 }
 
-pub fn invalid<T>(reason: impl Into<String>) -> Result<T, AdminError> {
+pub fn invalid<T>(reason: impl Into<String>) -> Result<T> {
     Err(AdminError::invalid(reason))
 }

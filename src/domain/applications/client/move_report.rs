@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, MoveReport, MoveStatus, MovingApplication, MovingUser};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
@@ -16,7 +16,7 @@ use crate::Applications;
 
 #[compiled_here]
 impl Handler<api::ShowMove> for Applications {
-    async fn handle(&self, caller: &Caller, op: api::ShowMove) -> Result<MoveReport, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowMove) -> Result<MoveReport> {
         let (query, actor) = (op.query, &caller.context.actor);
         let state = caller.state_for(api::ShowMove::NEEDS).await?;
         let reach = state.reach(actor, api::ShowMove::NEEDS)?;

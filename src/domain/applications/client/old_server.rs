@@ -1,6 +1,6 @@
 //! A client's old server, as administrators set and see it.
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_admin_kit::find::find_directory;
 use watchword_api::{Advice, OldServerView, PolicyChange, Remedy};
 use watchword_base::clock;
@@ -16,7 +16,7 @@ pub(super) fn changed(
     state: &State,
     change: &PolicyChange,
     old: Option<OldServer>,
-) -> Result<Option<OldServer>, AdminError> {
+) -> Result<Option<OldServer>> {
     let date = change.old_server_until.as_deref().map(str::trim);
     let directory = match (change.old_server.as_deref().map(str::trim), old) {
         (Some("none"), _) | (None, None) if date.is_some() => {

@@ -1,6 +1,6 @@
 //! Which passkeys a policy takes, and warnings if nobody could meet that.
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_admin_kit::application::parse_models;
 use watchword_api::{Advice, PolicyChange, Remedy, listed};
 use watchword_base::clock;
@@ -11,7 +11,7 @@ use watchword_core::state::State;
 use watchword_core::user::strength::{PasskeyGrade, PasskeyRule};
 
 /// Returns `old` with these changes.
-pub(super) fn changed(change: &PolicyChange, old: &PasskeyRule) -> Result<PasskeyRule, AdminError> {
+pub(super) fn changed(change: &PolicyChange, old: &PasskeyRule) -> Result<PasskeyRule> {
     let rule = PasskeyRule {
         grade: change.passkeys.map_or(old.grade, PasskeyGrade::from),
         models: match &change.passkey_models {

@@ -1,10 +1,10 @@
 //! How the users of a client are authenticated, as administrators say it.
 
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::application::{group_factors, kind_of};
 use watchword_admin_kit::directory::{first_factor_text, resolve_first_factor};
 use watchword_admin_kit::group::name_check::group_not_found;
 use watchword_admin_kit::user::end_date::day_start;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{
     AllowedMethods, AttributeFilter, ClientType, ClientView, GroupMethods,
     PRIVACYIDEA_RATE_DEFAULT, PasswordSources, PolicyChange, PolicyExemptions, PolicyRulesChange,
@@ -58,7 +58,7 @@ pub(super) fn of_new_client(
     state: &State,
     kind: ClientType,
     change: &PolicyChange,
-) -> Result<(ClientPolicy, Pace), AdminError> {
+) -> Result<(ClientPolicy, Pace)> {
     let (mut policy, mut pace) = (ClientPolicy::new(FirstFactor::local()), Pace::default());
     match kind {
         ClientType::Radius | ClientType::Radsec => {}
@@ -99,7 +99,7 @@ pub(super) fn of_edited_client(
     state: &State,
     client: &Client,
     change: &PolicyChange,
-) -> Result<ClientPolicy, AdminError> {
+) -> Result<ClientPolicy> {
     fitted(state, kind_of(&client.kind), change, &client.policy)
 }
 
@@ -108,7 +108,7 @@ pub(crate) fn changed_rules(
     state: &State,
     change: PolicyRulesChange,
     old: &PolicyRules,
-) -> Result<PolicyRules, AdminError> {
+) -> Result<PolicyRules> {
     let policy = changed(&change.into(), state, &old.to_policy())?;
     let mut groups = policy.second_factor_of.iter().map(|(group, _)| group);
     match groups.find(|group| state.group_by_name(group).is_none()) {
@@ -123,7 +123,7 @@ pub(crate) fn check_rules_fit(
     id: ClientId,
     client: &Client,
     rules: &PolicyRules,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     let (kind, mut policy) = (kind_of(&client.kind), client.policy.clone());
     policy.set_rules(rules.clone());
     check_browser_rules(id, kind, &policy)?;
@@ -136,7 +136,7 @@ fn fitted(
     kind: ClientType,
     change: &PolicyChange,
     old: &ClientPolicy,
-) -> Result<ClientPolicy, AdminError> {
+) -> Result<ClientPolicy> {
     let old = with_shared_policy(state, change, old)?;
     let policy = changed(change, state, &old)?;
     if let Some(shared) = policy.shared.and_then(|id| state.policy(id))
@@ -159,7 +159,7 @@ fn with_shared_policy(
     state: &State,
     change: &PolicyChange,
     old: &ClientPolicy,
-) -> Result<ClientPolicy, AdminError> {
+) -> Result<ClientPolicy> {
     let mut policy = old.clone();
     match change.shared_policy.as_deref().map(str::trim) {
         None => {}
@@ -179,7 +179,7 @@ fn for_kind(
     kind: ClientType,
     change: &PolicyChange,
     policy: ClientPolicy,
-) -> Result<ClientPolicy, AdminError> {
+) -> Result<ClientPolicy> {
     if policy.address_attribute.is_some()
         && !matches!(kind, ClientType::Radius | ClientType::Radsec)
     {
@@ -215,7 +215,7 @@ pub(super) fn check_browser_rules(
     id: ClientId,
     kind: ClientType,
     policy: &ClientPolicy,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     let has_rules = policy.passkey_alone || policy.remember_browser_ms > 0;
     match has_rules && !kind.is_web() && !Asker::Client(id).is_at_own_pages() {
         true => Err(AdminError::invalid(
@@ -226,7 +226,7 @@ pub(super) fn check_browser_rules(
     }
 }
 
-fn refuse_reply(change: &PolicyChange, who: &str) -> Result<(), AdminError> {
+fn refuse_reply(change: &PolicyChange, who: &str) -> Result<()> {
     let has_rules = change.reply.as_ref().is_some_and(|rules| !rules.is_empty());
     let filters =
         change.reply_filter.as_ref().is_some_and(|it| it.parse() != Ok(AttributeFilter::All));
@@ -239,11 +239,7 @@ fn refuse_reply(change: &PolicyChange, who: &str) -> Result<(), AdminError> {
 }
 
 /// Returns `old` with these changes.
-fn changed(
-    change: &PolicyChange,
-    state: &State,
-    old: &ClientPolicy,
-) -> Result<ClientPolicy, AdminError> {
+fn changed(change: &PolicyChange, state: &State, old: &ClientPolicy) -> Result<ClientPolicy> {
     let old_server = old_server::changed(state, change, old.old_server)?;
     let mut policy = ClientPolicy {
         first_factor: match &change.first_factor {
@@ -319,7 +315,7 @@ pub(super) fn with_changed_reply(
     state: &State,
     old: Option<&ReplyPolicy>,
     mut fields: ClientFields,
-) -> Result<ClientFields, AdminError> {
+) -> Result<ClientFields> {
     let Some(reply) = fields.reply_mut() else { return Ok(fields) };
     let names = names(state)?;
     *reply = old.cloned().unwrap_or_default();
@@ -351,11 +347,7 @@ fn remembering(change: &PolicyChange, old: Option<RememberRule>) -> Option<Remem
     (for_ms > 0).then_some(RememberRule { for_ms, scope })
 }
 
-fn exemptions(
-    state: &State,
-    new: PolicyExemptions,
-    old: Exemptions,
-) -> Result<Exemptions, AdminError> {
+fn exemptions(state: &State, new: PolicyExemptions, old: Exemptions) -> Result<Exemptions> {
     let PolicyExemptions { disabled, undelivered, unenrolled_until } = new;
     let until = unenrolled_until.map(|day| parse_date(state, &day, old.unenrolled_until));
     Ok(Exemptions { disabled, undelivered, unenrolled_until: until.transpose()? })
@@ -365,11 +357,7 @@ fn exemptions(
 ///
 /// Forms and scripts send back the date that they were shown. That must not move an `old` deadline
 /// that was set in another time zone.
-pub(super) fn parse_date(
-    state: &State,
-    date: &str,
-    old: Option<Timestamp>,
-) -> Result<Timestamp, AdminError> {
+pub(super) fn parse_date(state: &State, date: &str, old: Option<Timestamp>) -> Result<Timestamp> {
     let date = Date::parse(date).map_err(|error| AdminError::invalid(error.to_string()))?;
     let unchanged = old.filter(|old| date_text(state, *old) == date.to_string());
     Ok(unchanged.unwrap_or_else(|| day_start(state, date, 0)))

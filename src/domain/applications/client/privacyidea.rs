@@ -1,7 +1,7 @@
 //! Plug-ins that speak privacyIDEA's protocol: their defaults, their checks, and what to enter in Windows.
 
 use url::Url;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{
     Advice, ClientSetup, ClientView, KeySpec, PRIVACYIDEA_PATH, PrivacyIdeaChange, Remedy,
 };
@@ -18,7 +18,7 @@ use super::{invalid, parse_addresses};
 const REGISTRY_KEY: &str = r"HKEY_LOCAL_MACHINE\SOFTWARE\NetKnights GmbH\PrivacyIDEA-CP";
 
 /// Refuses rules that would be unsafe with these plug-ins, or could not work.
-pub(super) fn check_policy(policy: &ClientPolicy) -> Result<(), AdminError> {
+pub(super) fn check_policy(policy: &ClientPolicy) -> Result<()> {
     if policy.first_factor == FirstFactor::None && !policy.number_matching {
         return Err(AdminError::field(
             "number_matching",
@@ -46,7 +46,7 @@ pub(super) fn check_policy(policy: &ClientPolicy) -> Result<(), AdminError> {
 pub(super) fn changed(
     old: Option<&PrivacyIdeaClient>,
     change: &PrivacyIdeaChange,
-) -> Result<PrivacyIdeaClient, AdminError> {
+) -> Result<PrivacyIdeaClient> {
     let addresses = match &change.addresses {
         Some(addresses) => parse_addresses(addresses)?,
         None => old.map(|old| old.addresses.clone()).unwrap_or_default(),
@@ -65,7 +65,7 @@ pub(super) fn view(plug_in: &PrivacyIdeaClient, shown: ClientView) -> ClientView
 }
 
 /// Refuses what only the key of a program can have.
-pub(crate) fn check_key(spec: &KeySpec) -> Result<(), AdminError> {
+pub(crate) fn check_key(spec: &KeySpec) -> Result<()> {
     let has_permissions = spec.permissions.as_ref().is_some_and(|all| !all.is_empty());
     match has_permissions || !spec.groups.is_empty() || spec.certificate.is_some() {
         true => invalid(

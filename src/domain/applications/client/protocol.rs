@@ -2,7 +2,7 @@
 
 use data_encoding::HEXLOWER;
 use watchword_admin_kit::application::{kind_of, kind_of_web};
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::{
     ClientProtocol, ClientSpec, ClientView, RadiusChange, RadsecChange, SHARED_SECRET_BYTES,
     SdkChange,
@@ -32,7 +32,7 @@ pub(super) async fn new_protocol(
     policy: &ClientPolicy,
     spec: &ClientSpec,
     drawn: &str,
-) -> Result<ClientFields, AdminError> {
+) -> Result<ClientFields> {
     Ok(match &spec.protocol {
         ClientProtocol::Radius(change) => {
             let secret = change.secret.as_deref().unwrap_or_default();
@@ -68,7 +68,7 @@ pub(super) fn changed_protocol(
     client: &Client,
     change: Option<&ClientProtocol>,
     drawn: &str,
-) -> Result<ClientFields, AdminError> {
+) -> Result<ClientFields> {
     match (&client.kind, change) {
         (ClientKind::Radius(old), None) => {
             changed(caller, state, id, old, &RadiusChange::default())
@@ -114,7 +114,7 @@ fn changed(
     id: ClientId,
     old: &RadiusClient,
     change: &RadiusChange,
-) -> Result<ClientFields, AdminError> {
+) -> Result<ClientFields> {
     let now = clock::now().max(state.time());
     let kept = old.previous_secret.clone().filter(|previous| previous.until > now);
     let until = now.plus_ms(change.keep_old_secret_seconds.saturating_mul(1000));
@@ -151,11 +151,7 @@ fn changed(
     )))
 }
 
-pub(super) fn sealed_secret(
-    caller: &Caller,
-    id: ClientId,
-    secret: &str,
-) -> Result<Sealed, AdminError> {
+pub(super) fn sealed_secret(caller: &Caller, id: ClientId, secret: &str) -> Result<Sealed> {
     if !SHARED_SECRET_BYTES.contains(&secret.len()) {
         let (min, max) = (SHARED_SECRET_BYTES.start(), SHARED_SECRET_BYTES.end());
         return Err(AdminError::field(
@@ -188,7 +184,7 @@ fn with_options(change: &RadiusChange, fields: RadiusFields) -> RadiusFields {
 fn changed_certificate(
     change: &RadsecChange,
     old: Option<&ClientCertificate>,
-) -> Result<ClientCertificate, AdminError> {
+) -> Result<ClientCertificate> {
     let by_name = change.authorities.is_some() || change.names.is_some();
     let certificate = match (&change.fingerprints, old) {
         (Some(_), _) if by_name => {

@@ -1,7 +1,7 @@
 //! Lists, adds and removes single reply attributes of a client.
 
 use watchword_admin_kit::find::find_client;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, ReplyAttribute, ReplyEdit};
 use watchword_base::compiled_here;
 use watchword_core::client::Client;
@@ -20,7 +20,7 @@ impl Handler<api::ListReplyAttributes> for Applications {
         &self,
         caller: &Caller,
         op: api::ListReplyAttributes,
-    ) -> Result<Vec<ReplyAttribute>, AdminError> {
+    ) -> Result<Vec<ReplyAttribute>> {
         let state = caller.state_for(api::ListReplyAttributes::NEEDS).await?;
         let (names, reply) = (names(&state)?, reply_of(find_client(&state, &op.name)?.1)?);
         let of_rule = |rule: &ReplyRule| {
@@ -32,11 +32,7 @@ impl Handler<api::ListReplyAttributes> for Applications {
 
 #[compiled_here]
 impl Handler<api::EditReplyAttributes> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::EditReplyAttributes,
-    ) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EditReplyAttributes) -> Result<()> {
         caller
             .change(|state| {
                 let (id, client) = find_client(state, &op.name)?;
@@ -52,12 +48,12 @@ impl Handler<api::EditReplyAttributes> for Applications {
             .await
     }
 
-    async fn recall(&self, _: &Caller, _: api::EditReplyAttributes) -> Result<(), AdminError> {
+    async fn recall(&self, _: &Caller, _: api::EditReplyAttributes) -> Result<()> {
         Ok(())
     }
 }
 
-fn reply_of(client: &Client) -> Result<&ReplyPolicy, AdminError> {
+fn reply_of(client: &Client) -> Result<&ReplyPolicy> {
     client.kind.reply().ok_or_else(|| {
         let name = &client.name;
         AdminError::invalid(format!(
@@ -70,7 +66,7 @@ fn edited(
     names: &Dictionary,
     mut rules: Vec<ReplyRule>,
     edit: &ReplyEdit,
-) -> Result<Vec<ReplyRule>, AdminError> {
+) -> Result<Vec<ReplyRule>> {
     let bytes = |name: &str, value: &str| {
         names
             .parse(&format!("{name}={value}"))

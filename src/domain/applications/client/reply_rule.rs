@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{AttributeFilter, TextOf};
 use watchword_core::client::reply_rule::{AttributeId, ReplyFilter, ReplyRule};
 use watchword_radius::dictionary::{
@@ -19,10 +19,7 @@ const SECRET: &str = "(secret)";
 
 /// The rules in `texts`, one attribute each: `NAME=VALUE` for everybody, `GROUP: NAME=VALUE` for a
 /// group. Empty texts are ignored.
-pub(crate) fn parse_rules(
-    names: &Dictionary,
-    texts: &[String],
-) -> Result<Arc<[ReplyRule]>, AdminError> {
+pub(crate) fn parse_rules(names: &Dictionary, texts: &[String]) -> Result<Arc<[ReplyRule]>> {
     let mut rules: Vec<(Option<String>, Vec<u8>)> = Vec::new();
     for text in texts.iter().map(|text| text.trim()).filter(|text| !text.is_empty()) {
         let (group, attribute) = split_rule(names, text);
@@ -93,8 +90,8 @@ pub(crate) fn rules_text(names: &Dictionary, rules: &[ReplyRule]) -> Vec<String>
 pub(crate) fn resolve_filter(
     names: &Dictionary,
     text: &TextOf<AttributeFilter>,
-) -> Result<ReplyFilter, AdminError> {
-    let ids = |list: &[String]| -> Result<Arc<[AttributeId]>, AdminError> {
+) -> Result<ReplyFilter> {
+    let ids = |list: &[String]| -> Result<Arc<[AttributeId]>> {
         let mut ids = Vec::new();
         for name in list {
             let number = names.number(name);

@@ -1,7 +1,7 @@
 //! Revokes one of an application's two secrets at once, and leaves the other as it is.
 
 use watchword_admin_kit::find::find_client;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api as api;
 use watchword_base::compiled_here;
 use watchword_core::Refusal;
@@ -15,11 +15,7 @@ use crate::Applications;
 
 #[compiled_here]
 impl Handler<api::RevokePreviousSecret> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::RevokePreviousSecret,
-    ) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RevokePreviousSecret) -> Result<()> {
         let state = caller.state_for(api::RevokePreviousSecret::NEEDS).await?;
         let (client, record) = find_client(&state, &op.name)?;
         if record.previous_secret_until().is_none() {
@@ -30,10 +26,7 @@ impl Handler<api::RevokePreviousSecret> for Applications {
 }
 
 /// An application needs a current secret, so a revoked one gives way to one that nobody learns.
-pub async fn revoke_secrets(
-    caller: &Caller,
-    revocation: SecretRevocation,
-) -> Result<(), AdminError> {
+pub async fn revoke_secrets(caller: &Caller, revocation: SecretRevocation) -> Result<()> {
     let SecretRevocation { client: id, current, previous } = revocation;
     let shared_secret = draw_shared_secret(caller)?;
     let digest = caller.draw()?;

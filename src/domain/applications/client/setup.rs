@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::group::empty_groups;
 use watchword_admin_kit::host::ldap_ports::find_loop;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{
     self as api, Advice, AlertKind, ClientSetup, LdapListenerView, Remedy, SetupValue, StatusView,
 };
@@ -27,11 +27,7 @@ use crate::Applications;
 
 #[compiled_here]
 impl Handler<api::ShowApplicationSetup> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowApplicationSetup,
-    ) -> Result<ClientSetup, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowApplicationSetup) -> Result<ClientSetup> {
         let state = caller.state_for(api::ShowApplicationSetup::NEEDS).await?;
         let (id, client) = find_client(&state, &op.name)?;
         setup_of(caller, &state, (id, client), Entry::of(client)?, None).await
@@ -45,7 +41,7 @@ pub(super) async fn setup_of(
     (id, client): (ClientId, &Client),
     entry: Option<&Entry>,
     secret: Option<&str>,
-) -> Result<ClientSetup, AdminError> {
+) -> Result<ClientSetup> {
     let nodes = match client.kind {
         ClientKind::Radsec(_) | ClientKind::PrivacyIdea(_) => Vec::new(),
         ClientKind::Sdk if entry.is_none() => Vec::new(),

@@ -4,7 +4,7 @@
 //! the same moment, the RADIUS front drops the requests that fit both clients.
 
 use ipnet::IpNet;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::Advice;
 use watchword_base::clock;
 use watchword_core::client::{Client, RadiusClient};
@@ -15,11 +15,7 @@ use watchword_core::state::State;
 use watchword_keys::Owner;
 
 /// Refuses a client whose requests could also be those of another one.
-pub(super) fn check_shared_address(
-    caller: &Caller,
-    state: &State,
-    put: &PutClient,
-) -> Result<(), AdminError> {
+pub(super) fn check_shared_address(caller: &Caller, state: &State, put: &PutClient) -> Result<()> {
     let ClientFields::Radius(new) = &put.fields else { return Ok(()) };
     let previous = new.previous_secret.iter().map(|previous| &previous.secret);
     let secrets = previous.chain([&new.secret]);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use data_encoding::HEXLOWER;
 use watchword_admin_kit::error::done;
-use watchword_admin_kit::{ActorContext, AdminError, Caller, Handler};
+use watchword_admin_kit::{ActorContext, AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, SigningKeyState, SigningKeyView, SigningPurpose, listed};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::error_chain::chain;
@@ -38,7 +38,7 @@ impl Handler<api::ListSigningKeys> for Applications {
         &self,
         caller: &Caller,
         _: api::ListSigningKeys,
-    ) -> Result<Vec<SigningKeyView>, AdminError> {
+    ) -> Result<Vec<SigningKeyView>> {
         let state = caller.state_for(api::ListSigningKeys::NEEDS).await?;
         let mut keys: Vec<_> = state.signing_keys().collect();
         keys.sort_by_key(|(_, key)| (key.purpose == KeyPurpose::Saml, key.created));
@@ -48,11 +48,7 @@ impl Handler<api::ListSigningKeys> for Applications {
 
 #[compiled_here]
 impl Handler<api::AddSigningKey> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::AddSigningKey,
-    ) -> Result<SigningKeyView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddSigningKey) -> Result<SigningKeyView> {
         caller.follow_data_key().await?;
         let id = SigningKeyId(caller.draw()?);
         let (purpose, delay_ms) = match op.body.purpose {
@@ -66,11 +62,7 @@ impl Handler<api::AddSigningKey> for Applications {
 
 #[compiled_here]
 impl Handler<api::ActivateSigningKey> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ActivateSigningKey,
-    ) -> Result<SigningKeyView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ActivateSigningKey) -> Result<SigningKeyView> {
         let (id, _) = find(&caller.state().await?, &op.id)?;
         caller.propose(ChangeSigningKey { id, change: KeyChange::Activate }.into()).await?;
         show_signing_key(caller, &op.id).await
@@ -79,7 +71,7 @@ impl Handler<api::ActivateSigningKey> for Applications {
 
 #[compiled_here]
 impl Handler<api::RemoveSigningKey> for Applications {
-    async fn handle(&self, caller: &Caller, op: api::RemoveSigningKey) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveSigningKey) -> Result<()> {
         let (id, _) = find(&caller.state().await?, &op.id)?;
         caller.propose(ChangeSigningKey { id, change: KeyChange::Remove }.into()).await
     }
@@ -92,7 +84,7 @@ pub(super) async fn provide_signing_key(
     state: &State,
     purpose: KeyPurpose,
     command: &Command,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     if state.signing_key(purpose, clock::now()).is_some() {
         return Ok(());
     }
@@ -120,7 +112,7 @@ pub async fn provide_saml_key(caller: &Caller) {
     }
 }
 
-async fn add_missing_saml_key(caller: &Caller) -> Result<(), AdminError> {
+async fn add_missing_saml_key(caller: &Caller) -> Result<()> {
     let state = caller.state().await?;
     if state.has_signing_key(KeyPurpose::Saml) {
         return Ok(());
@@ -129,11 +121,7 @@ async fn add_missing_saml_key(caller: &Caller) -> Result<(), AdminError> {
     add_first_signing_key(&caller.with_context(context), &state, KeyPurpose::Saml).await
 }
 
-async fn add_first_signing_key(
-    caller: &Caller,
-    state: &State,
-    purpose: KeyPurpose,
-) -> Result<(), AdminError> {
+async fn add_first_signing_key(caller: &Caller, state: &State, purpose: KeyPurpose) -> Result<()> {
     // Two administrators who do this at once propose the same id, so only one key is added. The
     // authority makes it another id after a restore: applications cache keys by their ids.
     let authority = state.nodes().authority().ok_or(AdminError::NotFounded)?;
@@ -152,7 +140,7 @@ async fn add_signing_key(
     id: SigningKeyId,
     purpose: KeyPurpose,
     delay_ms: Option<u64>,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     let now = clock::now();
     let made = off_thread(move || NewSigningKey::generate(name(purpose), now)).await;
     let made = made.map_err(|_| KeyError::Sign)??;
@@ -162,7 +150,7 @@ async fn add_signing_key(
     caller.propose(ChangeSigningKey { id, change }.into()).await
 }
 
-async fn show_signing_key(caller: &Caller, id: &str) -> Result<SigningKeyView, AdminError> {
+async fn show_signing_key(caller: &Caller, id: &str) -> Result<SigningKeyView> {
     let state = caller.state().await?;
     let (id, key) = find(&state, id)?;
     Ok(view(&state, id, &key))
@@ -176,7 +164,7 @@ fn name(purpose: KeyPurpose) -> &'static str {
     }
 }
 
-fn find(state: &State, id: &str) -> Result<(SigningKeyId, Arc<SigningKey>), AdminError> {
+fn find(state: &State, id: &str) -> Result<(SigningKeyId, Arc<SigningKey>)> {
     let wanted = id.parse::<SigningKeyId>().ok();
     let found = state.signing_keys().find(|(id, _)| Some(*id) == wanted);
     let found = found.map(|(id, key)| (id, key.clone()));

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::gateway::application_name;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{
     self as api, ConnectionStatus, ConnectionView, DisconnectReview, DisconnectsView,
     WaitingDisconnects,
@@ -30,7 +30,7 @@ impl Handler<api::ListConnections> for Gateways {
         &self,
         caller: &Caller,
         op: api::ListConnections,
-    ) -> Result<Vec<ConnectionView>, AdminError> {
+    ) -> Result<Vec<ConnectionView>> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::ListConnections::NEEDS, &op.user)?;
         Ok(connections_of(&state, user))
@@ -43,7 +43,7 @@ impl Handler<api::DisconnectUser> for Gateways {
         &self,
         caller: &Caller,
         op: api::DisconnectUser,
-    ) -> Result<Vec<ConnectionView>, AdminError> {
+    ) -> Result<Vec<ConnectionView>> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::DisconnectUser::NEEDS, &op.user)?;
         caller.propose(DisconnectUser { user }.into()).await?;
@@ -53,11 +53,7 @@ impl Handler<api::DisconnectUser> for Gateways {
 
 #[compiled_here]
 impl Handler<api::ListDisconnects> for Gateways {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListDisconnects,
-    ) -> Result<DisconnectsView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListDisconnects) -> Result<DisconnectsView> {
         let state = caller.state_for(api::ListDisconnects::NEEDS).await?;
         let reach = state.reach(&caller.context.actor, api::ListDisconnects::NEEDS)?;
         let sessions = &state.gateways().sessions;
@@ -83,7 +79,7 @@ impl Handler<api::ListDisconnects> for Gateways {
 
 #[compiled_here]
 impl Handler<api::ApproveDisconnects> for Gateways {
-    async fn handle(&self, caller: &Caller, op: api::ApproveDisconnects) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ApproveDisconnects) -> Result<()> {
         let state = caller.state_for(api::ApproveDisconnects::NEEDS).await?;
         caller.propose(review(&state, &op.body, DisconnectDecision::Approve)?).await
     }
@@ -91,7 +87,7 @@ impl Handler<api::ApproveDisconnects> for Gateways {
 
 #[compiled_here]
 impl Handler<api::DismissDisconnects> for Gateways {
-    async fn handle(&self, caller: &Caller, op: api::DismissDisconnects) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::DismissDisconnects) -> Result<()> {
         let state = caller.state_for(api::DismissDisconnects::NEEDS).await?;
         caller.propose(review(&state, &op.body, DisconnectDecision::Dismiss)?).await
     }
@@ -126,7 +122,7 @@ fn review(
     state: &State,
     review: &DisconnectReview,
     decision: DisconnectDecision,
-) -> Result<Command, AdminError> {
+) -> Result<Command> {
     let (client, _) = find_client(state, &review.application)?;
     Ok(ReviewDisconnects { client, version: review.version, decision }.into())
 }

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use watchword_admin_kit::gateway::{drill_summary, rounded_seconds};
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, DrillSpec, DrillView, GatewayResultView, StatusView};
 use watchword_base::{clock, compiled_here};
 use watchword_cluster::Status;
@@ -19,21 +19,21 @@ use crate::Gateways;
 
 #[compiled_here]
 impl Handler<api::StartDrill> for Gateways {
-    async fn handle(&self, caller: &Caller, op: api::StartDrill) -> Result<DrillView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::StartDrill) -> Result<DrillView> {
         let state = caller.state_for(api::StartDrill::NEEDS).await?;
         let statuses = caller.statuses(&state).await;
         caller.propose(plan(&state, &caller.cluster.status(), &statuses, &op.body)?.into()).await?;
         latest(&caller.cluster.state())
     }
 
-    async fn recall(&self, caller: &Caller, _: api::StartDrill) -> Result<DrillView, AdminError> {
+    async fn recall(&self, caller: &Caller, _: api::StartDrill) -> Result<DrillView> {
         latest(&caller.state().await?)
     }
 }
 
 #[compiled_here]
 impl Handler<api::StopDrill> for Gateways {
-    async fn handle(&self, caller: &Caller, _: api::StopDrill) -> Result<DrillView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::StopDrill) -> Result<DrillView> {
         let state = caller.state_for(api::StopDrill::NEEDS).await?;
         let drill = state.gateways().drills.latest().ok_or(Refusal::DrillNotRunning)?.number;
         caller.propose(StopDrill { drill }.into()).await?;
@@ -43,11 +43,7 @@ impl Handler<api::StopDrill> for Gateways {
 
 #[compiled_here]
 impl Handler<api::ListDrills> for Gateways {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListDrills,
-    ) -> Result<Vec<DrillView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListDrills) -> Result<Vec<DrillView>> {
         let state = caller.state_for(api::ListDrills::NEEDS).await?;
         let mut drills: Vec<_> =
             state.gateways().drills.iter().map(|drill| drill_summary(&state, drill)).collect();
@@ -58,7 +54,7 @@ impl Handler<api::ListDrills> for Gateways {
 
 #[compiled_here]
 impl Handler<api::ShowDrill> for Gateways {
-    async fn handle(&self, caller: &Caller, op: api::ShowDrill) -> Result<DrillView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowDrill) -> Result<DrillView> {
         with_results(&caller.state_for(api::ShowDrill::NEEDS).await?, op.id)
     }
 }
@@ -95,7 +91,7 @@ fn plan(
     status: &Status,
     statuses: &[StatusView],
     spec: &DrillSpec,
-) -> Result<StartDrill, AdminError> {
+) -> Result<StartDrill> {
     let (target, silenced) = choose_nodes(state, spec)?;
     if let Some(&id) = silenced.iter().find(|&&id| !status.serves(id)) {
         let node = node_label(state, id);
@@ -117,7 +113,7 @@ fn plan(
 }
 
 /// The name of what `spec` silences, and its nodes.
-fn choose_nodes(state: &State, spec: &DrillSpec) -> Result<(Arc<str>, Arc<[NodeId]>), AdminError> {
+fn choose_nodes(state: &State, spec: &DrillSpec) -> Result<(Arc<str>, Arc<[NodeId]>)> {
     let nodes = state.nodes();
     match (spec.node, &spec.site) {
         (Some(id), None) if nodes.is_witness(id) => Err(AdminError::field(
@@ -151,11 +147,11 @@ fn choose_nodes(state: &State, spec: &DrillSpec) -> Result<(Arc<str>, Arc<[NodeI
     }
 }
 
-fn latest(state: &State) -> Result<DrillView, AdminError> {
+fn latest(state: &State) -> Result<DrillView> {
     Ok(drill_summary(state, state.gateways().drills.latest().ok_or(AdminError::UnexpectedResult)?))
 }
 
-fn with_results(state: &State, number: u64) -> Result<DrillView, AdminError> {
+fn with_results(state: &State, number: u64) -> Result<DrillView> {
     let drill = state.gateways().drills.get(number);
     let drill =
         drill.ok_or_else(|| AdminError::NotFound { what: "drill", name: number.to_string() })?;

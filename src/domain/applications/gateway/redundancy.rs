@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use watchword_admin_kit::caller::peer::{NodeTask, STATUS_TIMEOUT};
 use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::gateway::{application_name, named, stranded_without};
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{
     self as api, FaultDomain, GatewayRisk, GatewayView, GatewaysView, SightingView,
     StrandedGateways,
@@ -36,11 +36,7 @@ pub struct LatestRequest {
 
 #[compiled_here]
 impl Handler<api::ListGateways> for Gateways {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListGateways,
-    ) -> Result<GatewaysView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListGateways) -> Result<GatewaysView> {
         let state = caller.state_for(api::ListGateways::NEEDS).await?;
         let only = op
             .query
@@ -78,7 +74,7 @@ impl Handler<api::ForgetGateway> for Gateways {
         Repetition::Removal
     }
 
-    async fn handle(&self, caller: &Caller, op: api::ForgetGateway) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ForgetGateway) -> Result<()> {
         let state = caller.state_for(api::ForgetGateway::NEEDS).await?;
         let (client, _) = find_client(&state, &op.application)?;
         let address = op.address.parse::<IpAddr>().ok().map(|address| address.to_canonical());
@@ -88,7 +84,7 @@ impl Handler<api::ForgetGateway> for Gateways {
         caller.propose(ForgetGateway(gateway).into()).await
     }
 
-    async fn recall(&self, _: &Caller, _: api::ForgetGateway) -> Result<(), AdminError> {
+    async fn recall(&self, _: &Caller, _: api::ForgetGateway) -> Result<()> {
         Ok(())
     }
 }
@@ -99,7 +95,7 @@ impl Handler<api::ShowStrandedGateways> for Gateways {
         &self,
         caller: &Caller,
         op: api::ShowStrandedGateways,
-    ) -> Result<StrandedGateways, AdminError> {
+    ) -> Result<StrandedGateways> {
         let state = caller.state_for(api::ShowStrandedGateways::NEEDS).await?;
         state
             .nodes()

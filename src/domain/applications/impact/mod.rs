@@ -14,7 +14,7 @@ use watchword_admin_kit::caller::entry_size;
 use watchword_admin_kit::caller::owner::Transition;
 use watchword_admin_kit::history::audit::first_since;
 use watchword_admin_kit::history::statistics::by_hour::HOUR_MS;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, IMPACT_DAYS, ImpactQuery, ImpactReport, ImpactStatus};
 use watchword_auth::look_up_accounts;
 use watchword_base::{clock, compiled_here};
@@ -42,7 +42,7 @@ impl Handler<api::PreviewApplicationEdit> for Previews {
         &self,
         caller: &Caller,
         op: api::PreviewApplicationEdit,
-    ) -> Result<ImpactReport, AdminError> {
+    ) -> Result<ImpactReport> {
         let state = caller.state_for(api::PreviewApplicationEdit::NEEDS).await?;
         let command = client_edit(caller, &state, &op.name, op.body).await?;
         impact(self, caller, state, vec![command], op.query).await
@@ -55,11 +55,7 @@ impl Handler<api::PreviewApplicationEdit> for Previews {
 
 #[compiled_here]
 impl Handler<api::PreviewPolicyEdit> for Previews {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::PreviewPolicyEdit,
-    ) -> Result<ImpactReport, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::PreviewPolicyEdit) -> Result<ImpactReport> {
         let state = caller.state_for(api::PreviewPolicyEdit::NEEDS).await?;
         let command = edited_policy(&state, &op.name, op.body)?.into();
         impact(self, caller, state, vec![command], op.query).await
@@ -76,7 +72,7 @@ impl Handler<api::PreviewPolicyAssignment> for Previews {
         &self,
         caller: &Caller,
         op: api::PreviewPolicyAssignment,
-    ) -> Result<ImpactReport, AdminError> {
+    ) -> Result<ImpactReport> {
         let state = caller.state_for(api::PreviewPolicyAssignment::NEEDS).await?;
         let commands = assignment(caller, &state, &op.name, &op.body.applications).await?;
         impact(self, caller, state, commands, op.query).await
@@ -93,7 +89,7 @@ async fn impact(
     state: State,
     commands: Vec<Command>,
     query: ImpactQuery,
-) -> Result<ImpactReport, AdminError> {
+) -> Result<ImpactReport> {
     let now = clock::now().max(state.time());
     let change = try_out(caller, &state, commands, now).await?;
     let clients = changed_clients(&change);
@@ -140,7 +136,7 @@ async fn try_out(
     state: &State,
     commands: Vec<Command>,
     now: Timestamp,
-) -> Result<Transition, AdminError> {
+) -> Result<Transition> {
     // An exemption that has just expired is no effect of this change.
     let before = if state.has_expired_exemptions(now) {
         state.foresee(now, Checkpoint.into())?
@@ -171,7 +167,7 @@ fn changed_clients(Transition { before, after }: &Transition) -> Vec<ClientId> {
 }
 
 /// The first record that the preview leaves out. Records have the same numbers on all nodes.
-fn log_position(state: &State, query: ImpactQuery) -> Result<u64, AdminError> {
+fn log_position(state: &State, query: ImpactQuery) -> Result<u64> {
     let end = state.history().next();
     match query.log_position {
         Some(position) if position > end => Err(AdminError::invalid(format!(

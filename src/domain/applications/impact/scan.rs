@@ -9,8 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::sync::watch;
-use watchword_admin_kit::AdminError;
-use watchword_admin_kit::Caller;
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_base::error_chain::chain;
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
 use watchword_core::format::LoginPreview;
@@ -69,7 +68,7 @@ impl Previews {
     pub(super) async fn in_turn<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
-    ) -> Result<T, AdminError> {
+    ) -> Result<T> {
         let turn = self.turn.clone().lock_owned().await;
         // The work continues even if its caller disconnects, so it holds the turn itself.
         let done = off_thread(move || {
@@ -148,7 +147,7 @@ impl Previews {
         cluster: &Cluster,
         request: &ScanRequest,
         progress: &watch::Sender<Progress>,
-    ) -> Result<Cases, AdminError> {
+    ) -> Result<Cases> {
         let Range { start, end } = request.records;
         let (mut cases, mut unread) = (Cases::new(request.selection.clone()), end);
         while unread > start {

@@ -5,11 +5,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use watchword_admin_kit::AdminError;
-use watchword_admin_kit::LeaderTask;
-use watchword_admin_kit::Replica;
-use watchword_base::clock;
-use watchword_base::compiled_here;
+use watchword_admin_kit::{AdminError, LeaderTask, Replica, Result};
+use watchword_base::{clock, compiled_here};
 use watchword_cluster::off_thread;
 use watchword_core::command::EndLapsedGrants;
 use watchword_core::time::Timestamp;
@@ -29,7 +26,7 @@ impl LeaderTask for GrantSweeper {
     const INTERVAL: Duration = INTERVAL;
     const FAILURE: &str = "cannot end lapsed sessions and tokens; will retry";
 
-    async fn step(&mut self) -> Result<(), AdminError> {
+    async fn step(&mut self) -> Result<()> {
         let state = self.replica.cluster.state();
         let now = clock::now();
         let search = off_thread(move || sweep(&state, now));

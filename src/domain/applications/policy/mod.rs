@@ -4,7 +4,7 @@ pub(crate) mod exempt_users;
 
 use watchword_admin_kit::caller::record_version::versioned;
 use watchword_admin_kit::find::find_client;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, ClientEdit, PolicyChange, PolicyView, Versioned, listed};
 use watchword_base::compiled_here;
 use watchword_core::client::{ExemptionScope, PolicyRules, SharedPolicy};
@@ -20,11 +20,7 @@ use crate::{Applications, Policies};
 
 #[compiled_here]
 impl Handler<api::ListPolicies> for Policies {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListPolicies,
-    ) -> Result<Vec<PolicyView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListPolicies) -> Result<Vec<PolicyView>> {
         let state = caller.state_for(api::ListPolicies::NEEDS).await?;
         let views = state.policies().map(|(id, policy)| policy_view(caller, &state, id, policy));
         let mut views: Vec<_> = views.collect();
@@ -35,11 +31,7 @@ impl Handler<api::ListPolicies> for Policies {
 
 #[compiled_here]
 impl Handler<api::ShowPolicy> for Policies {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowPolicy,
-    ) -> Result<Versioned<PolicyView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowPolicy) -> Result<Versioned<PolicyView>> {
         let state = caller.state_for(api::ShowPolicy::NEEDS).await?;
         let (id, policy) = find_policy(&state, &op.name)?;
         Ok(versioned(&RecordVersion::policy(&state, id), policy_view(caller, &state, id, policy)))
@@ -48,7 +40,7 @@ impl Handler<api::ShowPolicy> for Policies {
 
 #[compiled_here]
 impl Handler<api::AddPolicy> for Policies {
-    async fn handle(&self, caller: &Caller, op: api::AddPolicy) -> Result<PolicyView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddPolicy) -> Result<PolicyView> {
         let (state, spec) = (caller.state().await?, op.body);
         let start = match &spec.from_application {
             Some(name) => find_client(&state, name)?.1.policy.rules(),
@@ -63,11 +55,7 @@ impl Handler<api::AddPolicy> for Policies {
 
 #[compiled_here]
 impl Handler<api::EditPolicy> for Policies {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::EditPolicy,
-    ) -> Result<Versioned<PolicyView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EditPolicy) -> Result<Versioned<PolicyView>> {
         let warnings = expiry_warnings(&caller.state().await?, &op)?;
         caller
             .change(|state| {
@@ -80,22 +68,14 @@ impl Handler<api::EditPolicy> for Policies {
         Ok(shown)
     }
 
-    async fn recall(
-        &self,
-        caller: &Caller,
-        op: api::EditPolicy,
-    ) -> Result<Versioned<PolicyView>, AdminError> {
+    async fn recall(&self, caller: &Caller, op: api::EditPolicy) -> Result<Versioned<PolicyView>> {
         show_edited_policy(caller, op).await
     }
 }
 
 #[compiled_here]
 impl Handler<api::AssignPolicy> for Policies {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::AssignPolicy,
-    ) -> Result<PolicyView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AssignPolicy) -> Result<PolicyView> {
         let (state, applications) = (caller.state().await?, op.body.applications);
         assignment(caller, &state, &op.name, &applications).await?;
         let (_, policy) = find_policy(&state, &op.name)?;
@@ -128,7 +108,7 @@ impl Handler<api::AssignPolicy> for Policies {
 
 #[compiled_here]
 impl Handler<api::RemovePolicy> for Policies {
-    async fn handle(&self, caller: &Caller, op: api::RemovePolicy) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemovePolicy) -> Result<()> {
         let state = caller.state().await?;
         let (policy, _) = find_policy(&state, &op.name)?;
         match caller.propose(RemovePolicy { policy }.into()).await {
@@ -149,7 +129,7 @@ pub(crate) async fn assignment(
     state: &State,
     policy: &str,
     applications: &[String],
-) -> Result<Vec<Command>, AdminError> {
+) -> Result<Vec<Command>> {
     find_policy(state, policy)?;
     if applications.is_empty() {
         return Err(AdminError::field("applications", "select at least one application"));
@@ -165,10 +145,7 @@ pub(crate) async fn assignment(
     Ok(commands)
 }
 
-async fn show_edited_policy(
-    caller: &Caller,
-    op: api::EditPolicy,
-) -> Result<Versioned<PolicyView>, AdminError> {
+async fn show_edited_policy(caller: &Caller, op: api::EditPolicy) -> Result<Versioned<PolicyView>> {
     let name = op.body.name.map_or(op.name, |name| name.trim().to_owned());
     caller.call(&Policies, api::ShowPolicy { name }).await
 }
@@ -190,7 +167,7 @@ fn policy_view(caller: &Caller, state: &State, id: PolicyId, policy: &SharedPoli
 pub(crate) fn find_policy<'a>(
     state: &'a State,
     name: &str,
-) -> Result<(PolicyId, &'a SharedPolicy), AdminError> {
+) -> Result<(PolicyId, &'a SharedPolicy)> {
     let found = state.policy_by_name(name);
     found.ok_or_else(|| AdminError::NotFound { what: "policy", name: name.to_owned() })
 }
@@ -212,7 +189,7 @@ pub(crate) fn edited_policy(
     state: &State,
     name: &str,
     edit: api::SharedPolicyEdit,
-) -> Result<PutPolicy, AdminError> {
+) -> Result<PutPolicy> {
     let (id, old) = find_policy(state, name)?;
     let rules = changed_rules(state, edit.rules, &old.rules)?;
     for (client_id, client) in state.clients_with_policy(id) {
@@ -222,7 +199,7 @@ pub(crate) fn edited_policy(
     Ok(PutPolicy { id, policy: SharedPolicy { name, rules } })
 }
 
-fn expiry_warnings(state: &State, op: &api::EditPolicy) -> Result<Vec<api::Advice>, AdminError> {
+fn expiry_warnings(state: &State, op: &api::EditPolicy) -> Result<Vec<api::Advice>> {
     let (_, old) = find_policy(state, &op.name)?;
     let new = changed_rules(state, op.body.rules.clone(), &old.rules)?;
     Ok(expiry::warnings(state, op.body.rules.expiries.as_deref(), &old.rules, &new))

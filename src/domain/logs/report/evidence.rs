@@ -5,7 +5,7 @@ use std::ops::{ControlFlow, Range};
 use watchword_admin_kit::application::gap_kind as exception_kind;
 use watchword_admin_kit::gateway::drill_summary;
 use watchword_admin_kit::history::audit::{self, end_before, first_since};
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, EvidenceReport, Operation, TenureView};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
@@ -27,11 +27,7 @@ use crate::verification::verify_archive;
 
 #[compiled_here]
 impl Handler<api::ShowEvidence> for Reports {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowEvidence,
-    ) -> Result<EvidenceReport, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowEvidence) -> Result<EvidenceReport> {
         let state = caller.cluster.read_archived().await?;
         // An incomplete report would be worse than none, so its reader needs them for all users.
         api::ShowEvidence::DECLARATION
@@ -51,11 +47,7 @@ struct Granted {
 }
 
 impl Reporter {
-    pub(super) async fn evidence(
-        &self,
-        state: State,
-        period: Period,
-    ) -> Result<EvidenceReport, AdminError> {
+    pub(super) async fn evidence(&self, state: State, period: Period) -> Result<EvidenceReport> {
         let verification = verify_archive(&self.history, &Actor::Node(self.replica.node())).await?;
         let cluster = self.replica.cluster.clone();
         let reporting = off_thread(move || {

@@ -13,12 +13,9 @@ mod usage;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::Instant;
-use tokio::time::sleep;
-use watchword_admin_kit::Caller;
-use watchword_admin_kit::LeaderTask;
+use tokio::time::{Instant, sleep};
 use watchword_admin_kit::history::NodeHistory;
-use watchword_admin_kit::{AdminError, Replica};
+use watchword_admin_kit::{AdminError, Caller, LeaderTask, Replica, Result};
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, compiled_here};
 use watchword_cluster::off_thread;
@@ -60,7 +57,7 @@ impl Reporter {
     /// # Errors
     /// When the archive cannot be read, or the cluster takes no entry.
     #[compiled_here]
-    pub async fn count_sign_ins(&self) -> Result<(), AdminError> {
+    pub async fn count_sign_ins(&self) -> Result<()> {
         let cluster = &self.replica.cluster;
         if cluster.look(|state| state.totals().counted() == state.history().next()) {
             return Ok(());
@@ -86,7 +83,7 @@ impl Reporter {
     /// # Errors
     /// When the cluster takes no entry.
     #[compiled_here]
-    pub async fn count_coverage(&self) -> Result<(), AdminError> {
+    pub async fn count_coverage(&self) -> Result<()> {
         let state = self.replica.cluster.state();
         let day = calendar::day_number(now(&state), &state.settings().user_time_zone());
         let known = state.totals().coverage_on(day).cloned();
@@ -125,7 +122,7 @@ impl LeaderTask for ReportSchedule {
     const INTERVAL: Duration = CHECK_INTERVAL;
     const FAILURE: &str = "cannot email the evidence report; will retry";
 
-    async fn step(&mut self) -> Result<(), AdminError> {
+    async fn step(&mut self) -> Result<()> {
         let reporter = &self.reporter;
         let users = reporter.replica.cluster.look(State::user_count);
         let now = Instant::now();
@@ -146,7 +143,7 @@ fn now(state: &State) -> watchword_core::time::Timestamp {
     clock::now().max(state.time())
 }
 
-fn log_failure(what: &str, result: Result<(), AdminError>) {
+fn log_failure(what: &str, result: Result<()>) {
     if let Err(error) = result {
         tracing::warn!(error = chain(&error), "cannot {what}; will retry");
     }

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use chrono::{Datelike, Days, Months, NaiveDate};
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::PeriodView;
 use watchword_core::report::totals::Day;
 use watchword_core::state::State;
@@ -23,7 +23,7 @@ pub(super) struct Period {
 
 impl Period {
     /// Reads the field `period` at the time `now`.
-    pub(super) fn parse(text: &str, state: &State, now: Timestamp) -> Result<Self, AdminError> {
+    pub(super) fn parse(text: &str, state: &State, now: Timestamp) -> Result<Self> {
         let zone = state.settings().user_time_zone();
         let today = calendar::day_number(now, &zone);
         let invalid = |reason: String| AdminError::field("period", reason);

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::EvidenceReport;
 use watchword_base::error_chain::chain;
 use watchword_core::command::NoteReportMailed;
@@ -31,7 +31,7 @@ pub(super) struct Mailing {
 
 impl Mailing {
     /// Sends the reports about the periods that have ended since the last ones.
-    pub(super) async fn send_due(&mut self, reporter: &Reporter) -> Result<(), AdminError> {
+    pub(super) async fn send_due(&mut self, reporter: &Reporter) -> Result<()> {
         let due = reporter.replica.cluster.look(due_periods)?;
         let Some(until) = due.iter().map(|period| period.days.end).max() else { return Ok(()) };
         if self.retry.is_some_and(|retry| tokio::time::Instant::now() < retry) {
@@ -50,12 +50,7 @@ impl Mailing {
         Ok(())
     }
 
-    async fn send(
-        &mut self,
-        reporter: &Reporter,
-        state: &State,
-        period: Period,
-    ) -> Result<(), AdminError> {
+    async fn send(&mut self, reporter: &Reporter, state: &State, period: Period) -> Result<()> {
         let days = period.days.clone();
         let report = reporter.evidence(state.clone(), period).await?;
         let settings = state.settings();
@@ -85,7 +80,7 @@ impl Mailing {
 }
 
 /// The last month and quarter, as far as they are scheduled, were not sent, and have any data.
-fn due_periods(state: &State) -> Result<Vec<Period>, AdminError> {
+fn due_periods(state: &State) -> Result<Vec<Period>> {
     let settings = state.settings();
     if settings.report_mail().is_empty() {
         return Ok(Vec::new());

@@ -7,7 +7,7 @@ use watchword_admin_kit::history::statistics::by_hour::{HOUR_MS, HourlyCounts};
 use watchword_admin_kit::search::covered;
 use watchword_admin_kit::search::index::SearchIndex;
 use watchword_admin_kit::user::calling_code::country_of;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, PeriodCount, UsageQuery, UsageReport};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
@@ -24,11 +24,7 @@ const PERIODS_MAX: u32 = 3_660;
 
 #[compiled_here]
 impl Handler<api::CountLogins> for Reports {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::CountLogins,
-    ) -> Result<UsageReport, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::CountLogins) -> Result<UsageReport> {
         let state = caller.state_for(api::CountLogins::NEEDS).await?;
         let reach = state.reach(&caller.context.actor, api::CountLogins::NEEDS)?;
         let complete_since = Some(rfc3339(state.complete_since(Log::SignIns)));
@@ -44,7 +40,7 @@ async fn count_logins(
     reach: UserScope,
     index: &SearchIndex,
     query: UsageQuery,
-) -> Result<UsageReport, AdminError> {
+) -> Result<UsageReport> {
     let step = if query.daily { 24 } else { 1 };
     let end = (clock::now().max(state.time()).0 / HOUR_MS / step + 1) * step;
     let periods = u64::from(query.periods.unwrap_or(24).clamp(1, PERIODS_MAX));

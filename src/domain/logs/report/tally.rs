@@ -5,6 +5,7 @@ use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 
 use smol_str::SmolStr;
+use watchword_admin_kit::history::statistics::recent_attempts::RecentAttempts;
 use watchword_api::ReasonCode;
 use watchword_cluster::{Cluster, HistoryError, HistoryKey, Order};
 use watchword_core::access::role::UserScope;
@@ -48,8 +49,7 @@ struct Sums {
     returns: BTreeMap<(Day, u32), u32>,
     sign_ins: BTreeMap<UserId, Timestamp>,
     uses: BTreeMap<DeviceId, Timestamp>,
-    /// The attempts so far. `None`: it does not count, or no longer.
-    attempts: BTreeMap<u64, Option<Counter>>,
+    attempts: RecentAttempts<Counter>,
     /// Attempts of earlier batches that have continued, each with its user and the record that says so.
     continued: Vec<(u64, Option<UserId>, u64)>,
     latest: Timestamp,
@@ -129,7 +129,7 @@ impl<'a> Tally<'a> {
             Record::Attempt { number, attempt } => {
                 sums.latest = attempt.time.min(self.state.time());
                 let counter = self.counter(sums, attempt);
-                sums.attempts.insert(*number, counter);
+                sums.attempts.push(*number, attempt.time, counter);
                 sums.add(counter, 1);
                 let Verdict::Accepted(by) = attempt.verdict else { return };
                 let time = self.time_of(attempt);
@@ -143,13 +143,11 @@ impl<'a> Tally<'a> {
                     self.see_user(sums, totals, user, day, time);
                 }
             }
-            Record::WentOn { attempt, user } => match sums.attempts.get_mut(attempt) {
-                Some(counter) => {
-                    let counter = counter.take();
-                    sums.add(counter, -1);
-                }
-                None => sums.continued.push((*attempt, *user, number)),
-            },
+            Record::WentOn { attempt, .. } if sums.attempts.contains(*attempt) => {
+                let counted = sums.attempts.take_back(*attempt);
+                sums.add(counted.map(|(_, counter)| counter), -1);
+            }
+            Record::WentOn { attempt, user } => sums.continued.push((*attempt, *user, number)),
             Record::Event(_) | Record::Signed(_) | Record::Explained { .. } => {}
         }
     }

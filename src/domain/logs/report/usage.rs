@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use watchword_admin_kit::history::audit::first_since;
 use watchword_admin_kit::history::statistics::by_hour::HOUR_MS;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, ApplicationCount, DayCount, MethodCount, MethodCoverage, OverviewReport,
     PeriodReport, ReasonCode, SignInCount, TimeSpan,
@@ -47,11 +47,7 @@ pub(super) struct Usage<'a> {
 
 #[compiled_here]
 impl Handler<api::ShowPeriodReport> for Reports {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowPeriodReport,
-    ) -> Result<PeriodReport, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowPeriodReport) -> Result<PeriodReport> {
         let state = caller.cluster.read_archived().await?;
         let reach = state.reach(&caller.context.actor, api::ShowPeriodReport::NEEDS)?;
         let period =
@@ -88,11 +84,7 @@ impl Handler<api::ShowPeriodReport> for Reports {
 
 #[compiled_here]
 impl Handler<api::ShowOverview> for Reports {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ShowOverview,
-    ) -> Result<OverviewReport, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ShowOverview) -> Result<OverviewReport> {
         let state = caller.state().await?;
         state.check_permission(&caller.context.actor, api::ShowOverview::NEEDS, None)?;
         let now = now(&state);

@@ -4,7 +4,7 @@ mod folder;
 pub mod schedule;
 pub mod writer;
 
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api as api;
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
@@ -22,7 +22,7 @@ use crate::saved_logs::segment::export_segment;
 /// A backup of everything that was committed before this call. Logins go on meanwhile.
 #[compiled_here]
 impl Handler<api::TakeBackup> for Backups {
-    async fn handle(&self, caller: &Caller, op: api::TakeBackup) -> Result<Vec<u8>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::TakeBackup) -> Result<Vec<u8>> {
         let state = or_own_state(caller, caller.state_for(api::TakeBackup::NEEDS).await)?;
         let note = Command::from(NoteDownload {});
         // On a node's host, a backup must also work while the nodes cannot write.
@@ -42,11 +42,7 @@ impl Handler<api::TakeBackup> for Backups {
 
 #[compiled_here]
 impl Handler<api::DownloadLogSegment> for Backups {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::DownloadLogSegment,
-    ) -> Result<Vec<u8>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::DownloadLogSegment) -> Result<Vec<u8>> {
         let fresh = async {
             caller.state_for(api::DownloadLogSegment::NEEDS).await?;
             Ok(caller.cluster.read_archived().await?)
@@ -64,7 +60,7 @@ impl Handler<api::DownloadLogSegment> for Backups {
 }
 
 /// Without a quorum, root gets this node's own state: the last survivor needs a backup before `recover`.
-fn or_own_state(caller: &Caller, fresh: Result<State, AdminError>) -> Result<State, AdminError> {
+fn or_own_state(caller: &Caller, fresh: Result<State>) -> Result<State> {
     match fresh {
         Err(AdminError::Read(ReadError::NoLeader | ReadError::NoQuorum)) if is_on_host(caller) => {
             caller.replica.with_data_key(caller.cluster.state())
@@ -78,11 +74,7 @@ fn is_on_host(caller: &Caller) -> bool {
 }
 
 /// The file with a backup of `state`.
-async fn back_up(
-    caller: &Caller,
-    state: State,
-    passphrase: Zeroizing<Vec<u8>>,
-) -> Result<Vec<u8>, AdminError> {
+async fn back_up(caller: &Caller, state: State, passphrase: Zeroizing<Vec<u8>>) -> Result<Vec<u8>> {
     // At least the index of the last entry in the state: no entry of the state has a higher
     // one.
     let index = *caller.cluster.changes().borrow();

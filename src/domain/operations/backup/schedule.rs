@@ -1,7 +1,7 @@
 //! The operations on the schedule of backups, and its alerts and gauges. All follow from the state,
 //! so any node can say that another one has missed a backup.
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, AlertCode, AlertView, BackupScheduleView, BackupsView, NodeBackupView,
     PASSPHRASE_BYTES_MIN,
@@ -21,11 +21,7 @@ const GRACE_MS: u64 = 60 * 60 * 1000;
 
 #[compiled_here]
 impl Handler<api::ShowBackups> for Backups {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ShowBackups,
-    ) -> Result<BackupsView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ShowBackups) -> Result<BackupsView> {
         let state = caller.state_for(api::ShowBackups::NEEDS).await?;
         let schedule = state.backup_schedule().map(|schedule| BackupScheduleView {
             every_hours: schedule.every_hours,
@@ -38,7 +34,7 @@ impl Handler<api::ShowBackups> for Backups {
 
 #[compiled_here]
 impl Handler<api::ScheduleBackups> for Backups {
-    async fn handle(&self, caller: &Caller, op: api::ScheduleBackups) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ScheduleBackups) -> Result<()> {
         let api::BackupScheduleSpec { every_hours, keep, passphrase } = op.body;
         if passphrase.as_ref().is_some_and(|it| it.len() < PASSPHRASE_BYTES_MIN) {
             return Err(AdminError::from(BackupError::PassphraseShort).in_field("passphrase"));
@@ -65,7 +61,7 @@ impl Handler<api::ScheduleBackups> for Backups {
 
 #[compiled_here]
 impl Handler<api::StopBackups> for Backups {
-    async fn handle(&self, caller: &Caller, _: api::StopBackups) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::StopBackups) -> Result<()> {
         caller.propose(StopBackups {}.into()).await
     }
 }

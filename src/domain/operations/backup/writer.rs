@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 use watchword_admin_kit::hook::Hook;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, compiled_here};
 use watchword_core::command::NoteBackup;
@@ -56,11 +56,7 @@ fn waits_for_logs(caller: &Caller) -> bool {
         && caller.cluster.missing_history() > 0
 }
 
-async fn write_backup(
-    caller: &Caller,
-    folder: &Path,
-    hook: Option<&Hook>,
-) -> Result<(), AdminError> {
+async fn write_backup(caller: &Caller, folder: &Path, hook: Option<&Hook>) -> Result<()> {
     caller.follow_data_key().await?;
     let (state, node) = (caller.cluster.read_archived().await?, caller.node());
     let schedule = state.backup_schedule().filter(|_| is_due(&state, node)).cloned();

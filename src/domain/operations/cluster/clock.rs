@@ -1,6 +1,6 @@
 //! The nodes' clocks, and how an administrator confirms that they are right.
 
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, ClockView, ClocksView};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
@@ -11,7 +11,7 @@ use crate::Nodes;
 
 #[compiled_here]
 impl Handler<api::AcceptTime> for Nodes {
-    async fn handle(&self, caller: &Caller, _: api::AcceptTime) -> Result<ClocksView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::AcceptTime) -> Result<ClocksView> {
         let warning = clocks(caller).warning;
         caller.cluster.accept_time().await?;
         Ok(ClocksView { warning, ..clocks(caller) })
@@ -24,7 +24,7 @@ impl Handler<api::AcceptTime> for Nodes {
 
 #[compiled_here]
 impl Handler<api::ShowClocks> for Nodes {
-    async fn handle(&self, caller: &Caller, _: api::ShowClocks) -> Result<ClocksView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ShowClocks) -> Result<ClocksView> {
         Ok(clocks(caller))
     }
 }

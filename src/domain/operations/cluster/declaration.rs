@@ -8,7 +8,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::time::sleep;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::{self as api, AlertCode, AlertView, MemberEdit, MemberVote};
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
@@ -148,12 +148,12 @@ impl DeclaredNode {
     }
 }
 
-pub async fn edit_member(caller: &Caller, id: u64, body: MemberEdit) -> Result<(), AdminError> {
+pub async fn edit_member(caller: &Caller, id: u64, body: MemberEdit) -> Result<()> {
     caller.call(&Nodes, api::EditMember { id, body }).await
 }
 
 /// Asks one full node after the other to edit this node's record. Returns the first refusal.
-async fn edit_through_others(caller: &Caller, edit: MemberEdit) -> Result<(), AdminError> {
+async fn edit_through_others(caller: &Caller, edit: MemberEdit) -> Result<()> {
     let state = caller.cluster.state();
     let mut refusal = None;
     for (other, _) in state.nodes().full().filter(|(id, _)| *id != caller.node()) {

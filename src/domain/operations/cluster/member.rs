@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use watchword_admin_kit::certificate::authority;
 use watchword_admin_kit::gateway::stranded_without;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{
     self as api, DrainView, LeaderView, MemberRole, MemberState, MemberView, MemberVote, NewToken,
     RemovalView, StrandedGateways, TokenView,
@@ -76,11 +76,7 @@ impl std::fmt::Debug for NodeAdmission {
 
 #[compiled_here]
 impl Handler<api::ListMembers> for Nodes {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListMembers,
-    ) -> Result<Vec<MemberView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListMembers) -> Result<Vec<MemberView>> {
         // A node that was removed knows nothing about the others any more.
         if caller.cluster.is_removed() {
             return Err(caller.replica.removed());
@@ -101,7 +97,7 @@ impl Handler<api::ListMembers> for Nodes {
 
 #[compiled_here]
 impl Handler<api::AddJoinToken> for Nodes {
-    async fn handle(&self, caller: &Caller, op: api::AddJoinToken) -> Result<NewToken, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddJoinToken) -> Result<NewToken> {
         let state = caller.state().await?;
         let authority = state.nodes().authority().ok_or(AdminError::NotFounded)?;
         let token = Token::create(caller.draw()?, &authority.certificate);
@@ -125,11 +121,7 @@ impl Handler<api::AddJoinToken> for Nodes {
 
 #[compiled_here]
 impl Handler<api::ListJoinTokens> for Nodes {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListJoinTokens,
-    ) -> Result<Vec<TokenView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListJoinTokens) -> Result<Vec<TokenView>> {
         let state = caller.state_for(api::ListJoinTokens::NEEDS).await?;
         let now = clock::now().max(state.time());
         let open = state.nodes().tokens().filter(|(_, token)| token.is_open(now));
@@ -145,7 +137,7 @@ impl Handler<api::ListJoinTokens> for Nodes {
 
 #[compiled_here]
 impl Handler<api::RemoveJoinToken> for Nodes {
-    async fn handle(&self, caller: &Caller, op: api::RemoveJoinToken) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveJoinToken) -> Result<()> {
         let id = op.id.as_str();
         let unknown = || AdminError::NotFound { what: "join token", name: id.to_owned() };
         let token = id.parse().map_err(|_| unknown())?;
@@ -159,11 +151,7 @@ impl Handler<api::RemoveMember> for Nodes {
         Repetition::Removal
     }
 
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::RemoveMember,
-    ) -> Result<RemovalView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveMember) -> Result<RemovalView> {
         let node = op.id;
         let without = caller.cluster.without(node).await;
         if !without.can_leave {
@@ -189,18 +177,14 @@ impl Handler<api::RemoveMember> for Nodes {
         removal(caller, node).await
     }
 
-    async fn recall(
-        &self,
-        caller: &Caller,
-        op: api::RemoveMember,
-    ) -> Result<RemovalView, AdminError> {
+    async fn recall(&self, caller: &Caller, op: api::RemoveMember) -> Result<RemovalView> {
         removal(caller, op.id).await
     }
 }
 
 #[compiled_here]
 impl Handler<api::EditMember> for Nodes {
-    async fn handle(&self, caller: &Caller, op: api::EditMember) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EditMember) -> Result<()> {
         let (node, edit) = (op.id, op.body);
         // Before the node tries the address.
         let state = caller.state_for(api::EditMember::NEEDS).await?;
@@ -232,11 +216,7 @@ impl Handler<api::EditMember> for Nodes {
 
 #[compiled_here]
 impl Handler<api::TransferOwnLeadership> for Nodes {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::TransferOwnLeadership,
-    ) -> Result<LeaderView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::TransferOwnLeadership) -> Result<LeaderView> {
         let own = Some(caller.node());
         if op.body.leader == own && caller.cluster.status().leader == own {
             return Ok(LeaderView { leader: own });
@@ -253,11 +233,7 @@ impl Handler<api::TransferOwnLeadership> for Nodes {
 /// not lead.
 #[compiled_here]
 impl Handler<api::DrainThisNode> for Nodes {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::DrainThisNode,
-    ) -> Result<DrainView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::DrainThisNode) -> Result<DrainView> {
         drain(&caller.cluster, op.body).await
     }
 
@@ -270,7 +246,7 @@ impl Handler<api::DrainThisNode> for Nodes {
 ///
 /// # Errors
 /// When they cannot be proposed.
-pub async fn found(caller: &Caller, found: Found) -> Result<(), AdminError> {
+pub async fn found(caller: &Caller, found: Found) -> Result<()> {
     if caller.cluster.state().nodes().authority().is_some() {
         return Ok(());
     }
@@ -289,7 +265,7 @@ pub async fn name_founder(
     name: Option<&str>,
     host_name: &str,
     site: Option<&str>,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     let default_name =
         || caller.cluster.look(|state| state.nodes().default_name(host_name, FOUNDER));
     let change = NodeChange {
@@ -302,7 +278,7 @@ pub async fn name_founder(
 
 /// Waits until the removed node has left, and says what it was. The list of members does not say
 /// that any more, and a witness must not be replaced by a node that gets the keys.
-async fn removal(caller: &Caller, id: NodeId) -> Result<RemovalView, AdminError> {
+async fn removal(caller: &Caller, id: NodeId) -> Result<RemovalView> {
     let left = caller.cluster.wait_until_left(id).await;
     let node = caller.cluster.look(|state| state.nodes().get(id).cloned());
     let node = node.ok_or(Refusal::NodeUnknown(id))?;
@@ -400,11 +376,7 @@ pub fn round_trips(caller: &Caller) -> Vec<(NodeId, Duration)> {
 /// # Errors
 /// When the caller does not hold the node's key, the token is used up or has expired, or the
 /// node cannot be admitted.
-pub async fn admit(
-    caller: &Caller,
-    peer: Peer,
-    spec: JoinSpec,
-) -> Result<NodeAdmission, AdminError> {
+pub async fn admit(caller: &Caller, peer: Peer, spec: JoinSpec) -> Result<NodeAdmission> {
     let Peer::Token(bearer) = peer else {
         return Err(AdminError::invalid("a join token is required to add a node"));
     };
@@ -457,7 +429,7 @@ pub async fn admit(
 
 /// Checks that the caller holds the key that it wants certified. The answer is meant for the
 /// holder of that key only, and everybody can see a member's public key.
-fn check_proof(caller: &Caller, bearer: Bearer, spec: &JoinSpec) -> Result<(), AdminError> {
+fn check_proof(caller: &Caller, bearer: Bearer, spec: &JoinSpec) -> Result<()> {
     let state = caller.cluster.state();
     let authority = state.nodes().authority().ok_or(AdminError::NotFounded)?;
     let token = state.nodes().token(bearer.token).ok_or(Refusal::TokenUnknown)?;
@@ -479,7 +451,7 @@ pub fn certify_self(
     node: NodeId,
     public_key: &[u8],
     now: Timestamp,
-) -> Result<Vec<u8>, AdminError> {
+) -> Result<Vec<u8>> {
     let (authority, signer) = authority(caller)?;
     Ok(signer.certify(&node_name(authority.cluster, node), public_key, now)?.to_vec())
 }
@@ -489,10 +461,7 @@ pub fn certify_self(
 /// # Errors
 /// When the cluster has no quorum.
 #[compiled_here]
-pub async fn last_node_at(
-    caller: &Caller,
-    address: &str,
-) -> Result<Option<(NodeId, Node)>, AdminError> {
+pub async fn last_node_at(caller: &Caller, address: &str) -> Result<Option<(NodeId, Node)>> {
     let state = caller.state().await?;
     let there = state.nodes().iter().filter(|(_, node)| *node.address == *address);
     let last = there.max_by_key(|(id, node)| (node.removed.is_none(), *id));
@@ -505,7 +474,7 @@ pub fn recorded_address(caller: &Caller, node: NodeId) -> Option<String> {
 }
 
 /// Takes the node of `cluster` out of service, or puts it back.
-pub(super) async fn drain(cluster: &Cluster, is_drained: bool) -> Result<DrainView, AdminError> {
+pub(super) async fn drain(cluster: &Cluster, is_drained: bool) -> Result<DrainView> {
     if cluster.is_removed() {
         return Err(AdminError::Removed);
     }

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use watchword_admin_kit::{AdminError, Replica};
+use watchword_admin_kit::{AdminError, Replica, Result};
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_core::State;
@@ -39,7 +39,7 @@ impl DataUpgrader {
     }
 
     /// Returns whether it was the time for that.
-    async fn raise(&self) -> Result<bool, AdminError> {
+    async fn raise(&self) -> Result<bool> {
         let cluster = &self.replica.cluster;
         if cluster.status().leader.is_none() || !self.has_majority().await {
             return Ok(false);

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use watchword_admin_kit::caller::peer::NodeTask;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, DrainView, LeaderView, MemberEdit, StatusView};
 use watchword_auth::NodeSpeed;
 use watchword_base::compiled_here;
@@ -19,14 +19,14 @@ const SPEED_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[compiled_here]
 impl Handler<api::ShowNode> for Nodes {
-    async fn handle(&self, caller: &Caller, op: api::ShowNode) -> Result<StatusView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowNode) -> Result<StatusView> {
         caller.status_of(op.id).await
     }
 }
 
 #[compiled_here]
 impl Handler<api::DrainMember> for Nodes {
-    async fn handle(&self, caller: &Caller, op: api::DrainMember) -> Result<DrainView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::DrainMember) -> Result<DrainView> {
         let (node, drained) = (op.id, op.body);
         if node == caller.node() {
             return caller.call(self, api::DrainThisNode { body: drained }).await;
@@ -41,11 +41,7 @@ impl Handler<api::DrainMember> for Nodes {
 
 #[compiled_here]
 impl Handler<api::TransferLeadership> for Nodes {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::TransferLeadership,
-    ) -> Result<LeaderView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::TransferLeadership) -> Result<LeaderView> {
         let to = op.body.leader;
         match caller.cluster.status().leader {
             Some(leader) if leader != caller.node() => {
@@ -93,6 +89,6 @@ pub(super) async fn ask_to_edit_this_node(
     caller: &Caller,
     node: NodeId,
     edit: MemberEdit,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     caller.ask(node, NodeTask::EditCaller(edit)).await
 }

@@ -6,7 +6,7 @@ use std::io;
 use std::net::{IpAddr, UdpSocket};
 use std::time::Duration;
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 
 /// How long it may take to look a name up.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -16,7 +16,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 ///
 /// # Errors
 /// When there is no such host, or the name means this host, but the node is on another one.
-pub(crate) async fn check(address: &str, source: IpAddr) -> Result<(), AdminError> {
+pub(crate) async fn check(address: &str, source: IpAddr) -> Result<()> {
     let looked_up = tokio::time::timeout(TIMEOUT, tokio::net::lookup_host(address)).await;
     let found = looked_up.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
     let found = found.map(|found| found.map(|one| one.ip().to_canonical()).collect());

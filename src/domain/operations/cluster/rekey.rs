@@ -4,7 +4,7 @@
 //! The state says how far the replacement is, so any node can continue what another has begun.
 
 use watchword_admin_kit::error::done;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, RekeyView};
 use watchword_base::compiled_here;
 use watchword_cluster::KeyStillNeeded;
@@ -26,11 +26,7 @@ const HAND_OUTS_MAX: usize = 3;
 
 #[compiled_here]
 impl Handler<api::ReplaceDataKey> for Nodes {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ReplaceDataKey,
-    ) -> Result<RekeyView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ReplaceDataKey) -> Result<RekeyView> {
         let state = caller.state_for(api::ReplaceDataKey::NEEDS).await?;
         if state.data_keys().is_settled && op.body.begin {
             use_new_key(caller, state).await?;
@@ -61,23 +57,19 @@ impl Handler<api::ReplaceDataKey> for Nodes {
         if op.body.begin { Repetition::Kept } else { Repetition::Anew }
     }
 
-    async fn recall(
-        &self,
-        caller: &Caller,
-        _op: api::ReplaceDataKey,
-    ) -> Result<RekeyView, AdminError> {
+    async fn recall(&self, caller: &Caller, _op: api::ReplaceDataKey) -> Result<RekeyView> {
         rekey_view(caller, true).await
     }
 }
 
-async fn rekey_view(caller: &Caller, begun: bool) -> Result<RekeyView, AdminError> {
+async fn rekey_view(caller: &Caller, begun: bool) -> Result<RekeyView> {
     let state = caller.state().await?;
     off_the_runtime(move || view(&state, begun)).await
 }
 
 /// Returns why the earlier keys must stay a little longer. A witness may have to bring a site
 /// entries that are sealed under them.
-async fn wait_for_witnesses(caller: &Caller) -> Result<Option<String>, AdminError> {
+async fn wait_for_witnesses(caller: &Caller) -> Result<Option<String>> {
     match caller.cluster.check_earlier_keys_unneeded().await {
         Ok(()) => Ok(None),
         // A snapshot may take long on a slow link.
@@ -92,7 +84,7 @@ async fn wait_for_witnesses(caller: &Caller) -> Result<Option<String>, AdminErro
 }
 
 /// Hands a new key to every full node and uses it.
-async fn use_new_key(caller: &Caller, mut state: State) -> Result<(), AdminError> {
+async fn use_new_key(caller: &Caller, mut state: State) -> Result<()> {
     if state.nodes().authority().is_none() {
         return Err(AdminError::NotFounded);
     }
@@ -111,7 +103,7 @@ async fn use_new_key(caller: &Caller, mut state: State) -> Result<(), AdminError
     Err(refused.map_or(AdminError::UnexpectedResult, AdminError::Refused))
 }
 
-async fn hand_out_and_use(caller: &Caller, state: &State) -> Result<(), AdminError> {
+async fn hand_out_and_use(caller: &Caller, state: &State) -> Result<()> {
     caller.cluster.poll_all().await?;
     let generation = state.data_keys().generation + 1;
     let new = DataKey::generate(generation)?;
@@ -129,7 +121,7 @@ async fn hand_out_and_use(caller: &Caller, state: &State) -> Result<(), AdminErr
 /// Runs slow work (a passphrase, a walk over all users) on a thread of its own.
 async fn off_the_runtime<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
-) -> Result<T, AdminError> {
+) -> Result<T> {
     watchword_cluster::off_thread(work).await.map_err(|_| AdminError::UnexpectedResult)
 }
 
@@ -152,7 +144,7 @@ fn left(state: &State) -> impl Iterator<Item = (Secret, &Sealed)> {
 }
 
 /// Seals the first of these secrets under the current key. Returns none if none are left.
-fn sealed_anew(keys: &Keyring, state: &State) -> Result<Vec<ResealedSecret>, AdminError> {
+fn sealed_anew(keys: &Keyring, state: &State) -> Result<Vec<ResealedSecret>> {
     let anew = |(secret, old): (Secret, &Sealed)| {
         let owner = owner(state, secret).ok_or(AdminError::NotFounded)?;
         let clear = keys.open(owner, old).map_err(|error| match error {

@@ -3,7 +3,7 @@
 //!
 //! Until then, nodes of both releases decide alike, and going back to the old release is possible.
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, DryRun, NodeRelease, SettingsEdit, UpgradeView};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
@@ -19,11 +19,7 @@ use crate::{ClusterSettings, Nodes};
 
 #[compiled_here]
 impl Handler<api::ShowUpgrade> for Nodes {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ShowUpgrade,
-    ) -> Result<UpgradeView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ShowUpgrade) -> Result<UpgradeView> {
         let state = caller.state_for(api::ShowUpgrade::NEEDS).await?;
         let deadline = Schedule::of(&state).and_then(|schedule| schedule.deadline);
         let deadline = if state.feature_level() < FEATURE_LEVEL { deadline } else { None };
@@ -44,11 +40,7 @@ impl Handler<api::ShowUpgrade> for Nodes {
 
 #[compiled_here]
 impl Handler<api::PreviewUpgrade> for Nodes {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::PreviewUpgrade,
-    ) -> Result<api::UpgradePreview, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::PreviewUpgrade) -> Result<api::UpgradePreview> {
         let state = caller.state_for(api::PreviewUpgrade::NEEDS).await?;
         // A role for some groups must not learn the names of others.
         state.check_permission(&caller.context.actor, api::Permission::SeeUsers, None)?;
@@ -68,11 +60,7 @@ impl Handler<api::PreviewUpgrade> for Nodes {
 /// must be none.
 #[compiled_here]
 impl Handler<api::FinishUpgrade> for Nodes {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::FinishUpgrade,
-    ) -> Result<UpgradeView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::FinishUpgrade) -> Result<UpgradeView> {
         caller.cluster.ask_members().await;
         let view = caller.call(self, api::ShowUpgrade {}).await?;
         for NodeRelease { node, version, feature_level } in &view.nodes {
@@ -107,11 +95,7 @@ impl Handler<api::FinishUpgrade> for Nodes {
 
 #[compiled_here]
 impl Handler<api::PostponeUpgrade> for Nodes {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::PostponeUpgrade,
-    ) -> Result<UpgradeView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::PostponeUpgrade) -> Result<UpgradeView> {
         let state = caller.state_for(api::PostponeUpgrade::NEEDS).await?;
         let days = op.body.days;
         if !(1..=api::POSTPONEMENT_DAYS_MAX).contains(&days) {
@@ -161,10 +145,7 @@ pub(super) fn releases(cluster: &Cluster) -> Vec<NodeRelease> {
 }
 
 /// The change of the settings that keeps the `chosen` realms. `None`: none is kept.
-async fn realms_to_keep(
-    caller: &Caller,
-    mut chosen: Vec<String>,
-) -> Result<Option<SettingsEdit>, AdminError> {
+async fn realms_to_keep(caller: &Caller, mut chosen: Vec<String>) -> Result<Option<SettingsEdit>> {
     if chosen.is_empty() {
         return Ok(None);
     }
@@ -179,6 +160,6 @@ async fn realms_to_keep(
 }
 
 /// Makes a new cluster decide by the newest rules.
-pub async fn enable_newest(caller: &Caller) -> Result<(), AdminError> {
+pub async fn enable_newest(caller: &Caller) -> Result<()> {
     caller.replica.propose_alone(EnableFeature { level: FEATURE_LEVEL }.into()).await
 }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::access::key_owner::owner_commands;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{UpgradeEffect, UpgradeEffectCode as Code};
 use watchword_base::clock;
 use watchword_cluster::{Cluster, off_thread};
@@ -14,7 +14,7 @@ use watchword_core::id::{ClientId, UserId};
 use watchword_core::state::State;
 
 /// Finishes the upgrade on a copy of the state, and compares the two.
-pub(super) async fn find(cluster: &Cluster) -> Result<Vec<UpgradeEffect>, AdminError> {
+pub(super) async fn find(cluster: &Cluster) -> Result<Vec<UpgradeEffect>> {
     let state = cluster.read_archived().await?;
     let before = state.clone();
     let finish = EnableFeature { level: FEATURE_LEVEL }.into();

@@ -8,8 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use watchword_admin_kit::LeaderTask;
-use watchword_admin_kit::{ActorContext, AdminError, Replica};
+use watchword_admin_kit::{ActorContext, LeaderTask, Replica, Result};
 use watchword_api::{Advice, AlertCode, AlertView, NodeRelease, Remedy};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
@@ -109,7 +108,7 @@ impl LeaderTask for UpgradeFinisher {
     const INTERVAL: Duration = CHECK_INTERVAL;
     const FAILURE: &str = "cannot check the upgrade; will retry";
 
-    async fn step(&mut self) -> Result<(), AdminError> {
+    async fn step(&mut self) -> Result<()> {
         self.check().await
     }
 }
@@ -124,7 +123,7 @@ impl UpgradeFinisher {
     /// # Errors
     /// When the cluster cannot be read or changed.
     #[compiled_here]
-    pub async fn check(&self) -> Result<(), AdminError> {
+    pub async fn check(&self) -> Result<()> {
         let known = self.replica.cluster.state();
         if known.feature_level() >= FEATURE_LEVEL {
             return self.remove_schedule(&known).await;
@@ -148,7 +147,7 @@ impl UpgradeFinisher {
         self.replica.propose_alone(new.record(&state).into()).await
     }
 
-    async fn finish(&self) -> Result<(), AdminError> {
+    async fn finish(&self) -> Result<()> {
         let command = EnableFeature { level: FEATURE_LEVEL }.into();
         let signed =
             ActorContext::node(self.replica.node()).sign(&self.replica.cluster, command)?;
@@ -157,7 +156,7 @@ impl UpgradeFinisher {
         Ok(())
     }
 
-    async fn remove_schedule(&self, state: &State) -> Result<(), AdminError> {
+    async fn remove_schedule(&self, state: &State) -> Result<()> {
         if stored(state).is_none() {
             return Ok(());
         }

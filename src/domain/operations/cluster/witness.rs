@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{DrainView, StatusView};
 use watchword_base::compiled_here;
 use watchword_cluster::Cluster;
@@ -42,7 +42,7 @@ impl WitnessAdmin {
     /// # Errors
     /// When it was removed, or leads and cannot hand over.
     #[compiled_here]
-    pub async fn drain(&self, is_drained: bool) -> Result<DrainView, AdminError> {
+    pub async fn drain(&self, is_drained: bool) -> Result<DrainView> {
         drain(&self.cluster, is_drained).await
     }
 

@@ -12,7 +12,7 @@ use hyper::StatusCode;
 use rustls::pki_types::DnsName;
 use serde_json::json;
 use watchword_admin_kit::address::public_host;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, AcmeSpec, CertificateKeyType, ChallengeKind, HttpsView, LETS_ENCRYPT,
 };
@@ -25,8 +25,7 @@ use watchword_core::sealed::Sealed;
 use watchword_core::state::State;
 use watchword_delivery::is_mail_address;
 use watchword_keys::certificate::{AcmeKey, new_rsa_key};
-use watchword_keys::tls::changed_trust;
-use watchword_keys::tls::tls_client;
+use watchword_keys::tls::{changed_trust, tls_client};
 use watchword_keys::{KeyError, Owner};
 use zeroize::Zeroizing;
 
@@ -36,11 +35,7 @@ use crate::Certificates;
 
 #[compiled_here]
 impl Handler<api::OrderCertificate> for Certificates {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::OrderCertificate,
-    ) -> Result<HttpsView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::OrderCertificate) -> Result<HttpsView> {
         let state = caller.state_for(api::OrderCertificate::NEEDS).await?;
         // A cluster that cannot order at all says so before it finds fault with a field.
         state.check_level(&SetAcme { acme: None }.into())?;
@@ -105,21 +100,14 @@ impl Handler<api::OrderCertificate> for Certificates {
         Ok(view::of(&caller.state().await?))
     }
 
-    async fn recall(
-        &self,
-        caller: &Caller,
-        _: api::OrderCertificate,
-    ) -> Result<HttpsView, AdminError> {
+    async fn recall(&self, caller: &Caller, _: api::OrderCertificate) -> Result<HttpsView> {
         Ok(view::of(&caller.state().await?))
     }
 }
 
 /// The key of the `known` account, or else a new one; and the same, sealed under the current
 /// data key.
-fn acme_account_key(
-    caller: &Caller,
-    known: Option<&Acme>,
-) -> Result<(AcmeKey, Sealed), AdminError> {
+fn acme_account_key(caller: &Caller, known: Option<&Acme>) -> Result<(AcmeKey, Sealed)> {
     let der = match known {
         Some(known) => caller.keys.open(Owner::AcmeAccountKey, &known.account_key)?,
         None => draw_ecdsa_key(caller)?,
@@ -133,7 +121,7 @@ async fn acme_certificate_key(
     caller: &Caller,
     before: Option<&Acme>,
     key_type: AcmeKeyType,
-) -> Result<Sealed, AdminError> {
+) -> Result<Sealed> {
     let der = match (before.filter(|it| it.key_type == key_type), key_type) {
         (Some(before), _) => caller.keys.open(Owner::HttpsKey, &before.certificate_key)?,
         (None, AcmeKeyType::EcdsaP256) => draw_ecdsa_key(caller)?,
@@ -145,7 +133,7 @@ async fn acme_certificate_key(
     Ok(caller.keys.seal(Owner::HttpsKey, &der)?)
 }
 
-fn draw_ecdsa_key(caller: &Caller) -> Result<Zeroizing<Vec<u8>>, AdminError> {
+fn draw_ecdsa_key(caller: &Caller) -> Result<Zeroizing<Vec<u8>>> {
     let key = AcmeKey::from_seed(&Zeroizing::new(caller.draw::<32>()?));
     Ok(key.and_then(|key| key.der()).map_err(|_| KeyError::Seal)?)
 }
@@ -198,7 +186,7 @@ fn beside_field(error: &AcmeError, has_binding: bool) -> AdminError {
     AdminError::field(field, error.to_string())
 }
 
-fn names(state: &State, spec: &AcmeSpec) -> Result<Arc<[Arc<str>]>, AdminError> {
+fn names(state: &State, spec: &AcmeSpec) -> Result<Arc<[Arc<str>]>> {
     let host = public_host(state);
     let typed = if spec.names.is_empty() { host.as_slice() } else { spec.names.as_slice() };
     let mut names: Vec<Arc<str>> = Vec::new();
@@ -231,7 +219,7 @@ fn names(state: &State, spec: &AcmeSpec) -> Result<Arc<[Arc<str>]>, AdminError> 
     }
 }
 
-fn directory(spec: &AcmeSpec) -> Result<String, AdminError> {
+fn directory(spec: &AcmeSpec) -> Result<String> {
     let url = url::Url::parse(spec.directory.as_deref().unwrap_or(LETS_ENCRYPT).trim()).ok();
     let is_plain = |url: &url::Url| url.username().is_empty() && url.password().is_none();
     let url = url.filter(|url| url.scheme() == "https" && is_plain(url)).map(String::from);
@@ -239,7 +227,7 @@ fn directory(spec: &AcmeSpec) -> Result<String, AdminError> {
     url.ok_or_else(|| AdminError::field("directory", reason))
 }
 
-fn contact(spec: &AcmeSpec) -> Result<String, AdminError> {
+fn contact(spec: &AcmeSpec) -> Result<String> {
     match spec.contact.as_deref().unwrap_or_default().trim() {
         contact if contact.is_empty() || is_mail_address(contact) => Ok(contact.to_owned()),
         contact => Err(AdminError::field("contact", format!("invalid email address {contact:?}"))),
@@ -251,7 +239,7 @@ fn binding(
     key_id: &str,
     hmac_key: Option<&str>,
     is_bound: bool,
-) -> Result<Option<Zeroizing<Vec<u8>>>, AdminError> {
+) -> Result<Option<Zeroizing<Vec<u8>>>> {
     match hmac_key.map(str::trim).filter(|key| !key.is_empty()) {
         None if key_id.is_empty() || is_bound => Ok(None),
         None => Err(AdminError::field("hmac_key", "enter the HMAC key for this key ID")),

@@ -4,7 +4,7 @@
 //! HTTPS changes. A defect is never a reason to refuse it, because only Windows minds.
 
 use watchword_admin_kit::certificate::{eap_chain, eap_defects};
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, AlertCode, AlertView, EapCertificateView};
 use watchword_base::{clock, compiled_here};
 use watchword_cluster::off_thread;
@@ -23,7 +23,7 @@ impl Handler<api::ShowEapCertificate> for Certificates {
         &self,
         caller: &Caller,
         _: api::ShowEapCertificate,
-    ) -> Result<EapCertificateView, AdminError> {
+    ) -> Result<EapCertificateView> {
         Ok(view_of(&caller.state_for(api::ShowEapCertificate::NEEDS).await?))
     }
 }
@@ -34,7 +34,7 @@ impl Handler<api::UploadEapCertificate> for Certificates {
         &self,
         caller: &Caller,
         op: api::UploadEapCertificate,
-    ) -> Result<EapCertificateView, AdminError> {
+    ) -> Result<EapCertificateView> {
         // A file with a password is slow to read, so the permission is checked first.
         caller.state_for(api::UploadEapCertificate::NEEDS).await?;
         let read = off_thread(move || upload::read(op.body)).await;
@@ -51,11 +51,7 @@ impl Handler<api::UploadEapCertificate> for Certificates {
 
 #[compiled_here]
 impl Handler<api::RemoveEapCertificate> for Certificates {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::RemoveEapCertificate,
-    ) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::RemoveEapCertificate) -> Result<()> {
         caller.propose(SetEapCertificate { certificate: None }.into()).await
     }
 }

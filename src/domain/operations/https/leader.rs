@@ -7,10 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::sleep;
-use watchword_admin_kit::AdminError;
-use watchword_admin_kit::Caller;
-use watchword_admin_kit::LeaderTask;
 use watchword_admin_kit::hook::Hook;
+use watchword_admin_kit::{AdminError, Caller, LeaderTask, Result};
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_core::Refusal;
@@ -53,7 +51,7 @@ impl LeaderTask for CertificateRenewal {
     const INTERVAL: Duration = LOOK;
     const FAILURE: &str = "the order of the certificate was interrupted";
 
-    async fn step(&mut self) -> Result<(), AdminError> {
+    async fn step(&mut self) -> Result<()> {
         let cluster = &self.caller.cluster;
         let https = cluster.look(|state| state.https().clone());
         let Some(acme) = &https.acme else { return Ok(()) };
@@ -92,12 +90,7 @@ impl Certificates {
         }
     }
 
-    async fn record_step(
-        &self,
-        caller: &Caller,
-        revision: u64,
-        acme: &Acme,
-    ) -> Result<(), AdminError> {
+    async fn record_step(&self, caller: &Caller, revision: u64, acme: &Acme) -> Result<()> {
         // A new leader may not have applied the last step of the old one yet.
         let https = self.replica.state().await?.https().clone();
         if https.revision != revision {

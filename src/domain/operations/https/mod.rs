@@ -14,7 +14,7 @@ pub mod view;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use watchword_admin_kit::hook::Hook;
-use watchword_admin_kit::{AdminError, Caller, Handler, Replica};
+use watchword_admin_kit::{AdminError, Caller, Handler, Replica, Result};
 use watchword_api::{self as api, HttpsView, NodeHttpsView};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
@@ -46,11 +46,7 @@ pub struct HttpsServed {
 
 #[compiled_here]
 impl Handler<api::ShowCertificate> for Certificates {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ShowCertificate,
-    ) -> Result<HttpsView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ShowCertificate) -> Result<HttpsView> {
         Ok(view::of(&caller.state_for(api::ShowCertificate::NEEDS).await?))
     }
 }
@@ -61,7 +57,7 @@ impl Handler<api::ListNodeCertificates> for Certificates {
         &self,
         caller: &Caller,
         _: api::ListNodeCertificates,
-    ) -> Result<Vec<NodeHttpsView>, AdminError> {
+    ) -> Result<Vec<NodeHttpsView>> {
         let state = caller.state_for(api::ListNodeCertificates::NEEDS).await?;
         Ok(caller.statuses(&state).await.into_iter().filter_map(|status| status.https).collect())
     }
@@ -69,7 +65,7 @@ impl Handler<api::ListNodeCertificates> for Certificates {
 
 #[compiled_here]
 impl Handler<api::RenewCertificate> for Certificates {
-    async fn handle(&self, caller: &Caller, _: api::RenewCertificate) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::RenewCertificate) -> Result<()> {
         let state = caller.state_for(api::RenewCertificate::NEEDS).await?;
         let order = &state.https().order;
         let is_limited = order.failure.as_ref().is_some_and(|failure| failure.is_rate_limit);
@@ -85,7 +81,7 @@ impl Handler<api::RenewCertificate> for Certificates {
 
 #[compiled_here]
 impl Handler<api::StopRenewal> for Certificates {
-    async fn handle(&self, caller: &Caller, _: api::StopRenewal) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::StopRenewal) -> Result<()> {
         caller.propose(SetAcme { acme: None }.into()).await
     }
 }

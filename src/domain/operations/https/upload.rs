@@ -2,7 +2,7 @@
 
 use data_encoding::BASE64;
 use watchword_admin_kit::address::public_host;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, CertificateUpload, HttpsView, listed};
 use watchword_base::{clock, compiled_here};
 use watchword_cluster::off_thread;
@@ -17,11 +17,7 @@ use crate::Certificates;
 
 #[compiled_here]
 impl Handler<api::UploadCertificate> for Certificates {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::UploadCertificate,
-    ) -> Result<HttpsView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::UploadCertificate) -> Result<HttpsView> {
         let state = caller.state_for(api::UploadCertificate::NEEDS).await?;
         let other_name = op.body.other_name;
         // A file with a password is slow to read, on purpose.
@@ -48,7 +44,7 @@ impl Handler<api::UploadCertificate> for Certificates {
     }
 }
 
-pub(super) fn read(upload: CertificateUpload) -> Result<UploadedCertificate, AdminError> {
+pub(super) fn read(upload: CertificateUpload) -> Result<UploadedCertificate> {
     let decoded = |name, text: String| {
         let bytes = BASE64.decode(Zeroizing::new(text).as_bytes()).map(Zeroizing::new);
         bytes.map_err(|_| AdminError::field(name, "the file is not Base64-encoded"))

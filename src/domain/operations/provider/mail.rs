@@ -2,7 +2,7 @@
 
 use data_encoding::{BASE64_MIME, HEXLOWER};
 use serde::Deserialize;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{GatewaySpec, MailServerView, OAuthSpec, ProviderSpec};
 use watchword_core::directory::Trust;
 use watchword_core::provider::{Gateway, MailOptions, OAuth, OAuthGrant, ProviderFields};
@@ -25,7 +25,7 @@ struct ServiceAccount {
 }
 
 /// Reads the options of `spec`. Of a service account's file, only the key stays as the password.
-pub(super) fn take_options(spec: &mut ProviderSpec) -> Result<MailOptions, AdminError> {
+pub(super) fn take_options(spec: &mut ProviderSpec) -> Result<MailOptions> {
     let GatewaySpec::Smtp { ehlo_name, oauth, .. } = &mut spec.gateway else {
         return Ok(MailOptions::default());
     };
@@ -39,7 +39,7 @@ pub(super) fn take_options(spec: &mut ProviderSpec) -> Result<MailOptions, Admin
     Ok(MailOptions { ehlo_name, oauth: Some(client(oauth, password)?) })
 }
 
-fn client(spec: OAuthSpec, password: &mut String) -> Result<OAuth, AdminError> {
+fn client(spec: OAuthSpec, password: &mut String) -> Result<OAuth> {
     let (grant, token_url, client_id, scope) = match spec {
         OAuthSpec::Microsoft { tenant, client_id } => {
             let is_part = |byte: u8| byte.is_ascii_alphanumeric() || b".-".contains(&byte);

@@ -10,7 +10,7 @@ use data_encoding::HEXLOWER;
 use watchword_admin_kit::address::host_and_port;
 use watchword_admin_kit::caller::read_modify_write::guarded;
 use watchword_admin_kit::user::method::parse_id;
-use watchword_admin_kit::{AdminError, Caller, Handler, validation_hint};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result, validation_hint};
 use watchword_api::{
     self as api, GatewaySpec, PhoneSpec, ProviderReport, ProviderView, parse_phone,
 };
@@ -57,11 +57,7 @@ const TRIAL_TIMEOUT: Duration = Duration::from_secs(6);
 
 #[compiled_here]
 impl Handler<api::PutProvider> for Providers {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::PutProvider,
-    ) -> Result<ProviderView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::PutProvider) -> Result<ProviderView> {
         let mut spec = op.body;
         let mail = mail::take_options(&mut spec)?;
         if let GatewaySpec::Webhook { url, routing_key, .. } = &spec.gateway {
@@ -144,11 +140,7 @@ impl Handler<api::PutProvider> for Providers {
 
 #[compiled_here]
 impl Handler<api::ListProviders> for Providers {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListProviders,
-    ) -> Result<Vec<ProviderView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListProviders) -> Result<Vec<ProviderView>> {
         let providers = caller.state_for(api::ListProviders::NEEDS).await?.providers();
         Ok(providers.iter().map(|(id, provider)| view(*id, provider)).collect())
     }
@@ -156,7 +148,7 @@ impl Handler<api::ListProviders> for Providers {
 
 #[compiled_here]
 impl Handler<api::RemoveProvider> for Providers {
-    async fn handle(&self, caller: &Caller, op: api::RemoveProvider) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveProvider) -> Result<()> {
         let (provider, _) = find_provider(&caller.state().await?, &op.name)?;
         caller.propose(RemoveProvider { provider }.into()).await
     }
@@ -164,11 +156,7 @@ impl Handler<api::RemoveProvider> for Providers {
 
 #[compiled_here]
 impl Handler<api::TestProvider> for Providers {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::TestProvider,
-    ) -> Result<ProviderReport, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::TestProvider) -> Result<ProviderReport> {
         let provider = find_provider(&caller.state_for(api::TestProvider::NEEDS).await?, &op.name)?;
         let contact = match provider.1.fields.gateway.medium() {
             Medium::Text | Medium::Call | Medium::Mail if op.body.number.is_empty() => {
@@ -199,11 +187,7 @@ impl Handler<api::TestProvider> for Providers {
 
 #[compiled_here]
 impl Handler<api::TestPhone> for Providers {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::TestPhone,
-    ) -> Result<ProviderReport, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::TestPhone) -> Result<ProviderReport> {
         let id = op.id.as_str();
         let state = caller.state_for(api::TestPhone::NEEDS).await?;
         let device_id = parse_id(id)?;
@@ -232,7 +216,7 @@ impl Handler<api::TestPhone> for Providers {
 
 /// Returns the key that signs pushes. An existing key stays, because browsers accept no other
 /// one.
-fn push_key(caller: &Caller, id: ProviderId, held: Option<&Sealed>) -> Result<Sealed, AdminError> {
+fn push_key(caller: &Caller, id: ProviderId, held: Option<&Sealed>) -> Result<Sealed> {
     if let Some(held) = held {
         return Ok(held.clone());
     }
@@ -297,11 +281,7 @@ async fn try_call(
     trial.await.unwrap_or(Err(CallError::Unanswered))
 }
 
-async fn test_mail(
-    caller: &Caller,
-    provider: ProviderEntry,
-    to: String,
-) -> Result<ProviderReport, AdminError> {
+async fn test_mail(caller: &Caller, provider: ProviderEntry, to: String) -> Result<ProviderReport> {
     let (subject, text) = ("Watchword".to_owned(), TRIAL.to_owned());
     let app_url = caller.cluster.look(|state| state.settings().app_url());
     let message = Message::Mail { to: to.into(), subject, text, app_url, rich: None };
@@ -339,14 +319,14 @@ fn report(done: Result<String, String>) -> ProviderReport {
     }
 }
 
-fn find_provider(state: &State, name: &str) -> Result<ProviderEntry, AdminError> {
+fn find_provider(state: &State, name: &str) -> Result<ProviderEntry> {
     let mut providers = state.providers().into_iter();
     providers
         .find(|(_, provider)| *provider.fields.name == *name)
         .ok_or_else(|| AdminError::NotFound { what: "provider", name: name.to_owned() })
 }
 
-fn gateway(spec: GatewaySpec, trust: Trust) -> Result<Gateway, AdminError> {
+fn gateway(spec: GatewaySpec, trust: Trust) -> Result<Gateway> {
     let invalid = |reason: String| AdminError::invalid(reason);
     let parse = |address: &str, port| {
         let found = host_and_port(address, port);
@@ -442,7 +422,7 @@ fn webhook_secret(url: &str, routing_key: Option<&str>) -> String {
 }
 
 /// Whether requests can go to `url`. It is stored as it is, so it must have no password.
-fn check_url(url: &str) -> Result<(), AdminError> {
+fn check_url(url: &str) -> Result<()> {
     let filled = PLACEHOLDERS.iter().fold(url.to_owned(), |url, it| url.replace(it, "x"));
     let reason = match HttpUrl::parse(&filled) {
         Err(error) => error.to_string(),

@@ -10,7 +10,7 @@
 //! The key follows from that of the cluster's CA, which every backup holds. So a new passphrase or data
 //! key rewrites no file.
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_cluster::Cluster;
 use watchword_core::history::History;
 use watchword_core::history::proof::Mark;
@@ -52,7 +52,7 @@ pub(crate) fn export_segment(
     keyring: &Keyring,
     state: &State,
     first: u64,
-) -> Result<Vec<u8>, AdminError> {
+) -> Result<Vec<u8>> {
     let history = state.history();
     let bounds = Bounds::all(history).into_iter().find(|it| it.start.number == first);
     let bounds = bounds

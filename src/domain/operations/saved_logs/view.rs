@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_admin_kit::history::user_records::RecordOwner;
 use watchword_admin_kit::history::{attempt, audit};
 use watchword_api::{AttemptView, AuditView};
@@ -35,7 +35,7 @@ impl SavedLogs {
     ///
     /// # Errors
     /// When the filter's user name is invalid.
-    pub fn changes(&mut self, filter: &LogFilter) -> Result<LogEntries<AuditView>, AdminError> {
+    pub fn changes(&mut self, filter: &LogFilter) -> Result<LogEntries<AuditView>> {
         let (owner, state, mut items) = (self.owner(filter)?, self.state.clone(), Vec::new());
         let report = self.records(filter, |number, record| {
             let Record::Event(event) = record else { return };
@@ -53,7 +53,7 @@ impl SavedLogs {
     ///
     /// # Errors
     /// When the filter's user name is invalid.
-    pub fn sign_ins(&mut self, filter: &LogFilter) -> Result<LogEntries<AttemptView>, AdminError> {
+    pub fn sign_ins(&mut self, filter: &LogFilter) -> Result<LogEntries<AttemptView>> {
         let owner = self.owner(filter)?;
         let is_wanted = |it: &Attempt| {
             it.asker.is_login()
@@ -80,7 +80,7 @@ impl SavedLogs {
         Ok(LogEntries { items: found.into_iter().map(view).collect(), report })
     }
 
-    fn owner(&self, filter: &LogFilter) -> Result<Option<RecordOwner>, AdminError> {
+    fn owner(&self, filter: &LogFilter) -> Result<Option<RecordOwner>> {
         filter.user.as_deref().map(|name| RecordOwner::called(&self.state, name)).transpose()
     }
 

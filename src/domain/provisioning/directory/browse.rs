@@ -2,7 +2,7 @@
 
 use watchword_admin_kit::directory::{browse, cannot_search, directory, ldap_of};
 use watchword_admin_kit::find::find_directory;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, DirectoryEntry};
 use watchword_base::compiled_here;
 use watchword_core::id::DirectoryId;
@@ -22,7 +22,7 @@ impl Handler<api::BrowseDirectory> for Directories {
         &self,
         caller: &Caller,
         op: api::BrowseDirectory,
-    ) -> Result<Vec<DirectoryEntry>, AdminError> {
+    ) -> Result<Vec<DirectoryEntry>> {
         let query = op.query;
         let state = caller.state_for(api::BrowseDirectory::NEEDS).await?;
         let (id, _) = find_directory(&state, &op.name)?;
@@ -43,7 +43,7 @@ pub(crate) async fn preset_of(
     caller: &Caller,
     state: &State,
     id: DirectoryId,
-) -> Result<DirectoryPreset, AdminError> {
+) -> Result<DirectoryPreset> {
     let directory = directory(state, id)?;
     let preset = match ldap_of(directory)?.preset {
         Some(preset) => Some(preset),

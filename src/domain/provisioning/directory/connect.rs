@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, Advice, ConnectedDirectory, DirectoryLockout, DirectoryServer, DirectoryServers,
     Remedy,
@@ -28,7 +28,7 @@ impl Handler<api::ConnectDirectory> for Directories {
         &self,
         caller: &Caller,
         op: api::ConnectDirectory,
-    ) -> Result<ConnectedDirectory, AdminError> {
+    ) -> Result<ConnectedDirectory> {
         let spec = op.body;
         let password = Zeroizing::new(spec.password);
         let account = account(&spec.account, &password)?;
@@ -87,7 +87,7 @@ impl Handler<api::ConnectDirectory> for Directories {
 }
 
 /// The account and its password. A bind with an empty password would check nothing, and succeed.
-fn account<'a>(name: &'a str, password: &'a str) -> Result<Option<(&'a str, &'a str)>, AdminError> {
+fn account<'a>(name: &'a str, password: &'a str) -> Result<Option<(&'a str, &'a str)>> {
     let missing = |name, reason: &str| Err(AdminError::field(name, reason));
     match (name.trim(), password) {
         ("", "") => Ok(None),

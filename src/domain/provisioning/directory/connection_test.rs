@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::ConnectionTest;
 use watchword_core::directory::{Bind, Directory, DirectoryKind, Ldap, Probe, RadiusTarget, USER};
 use watchword_core::id::DirectoryId;
@@ -36,7 +36,7 @@ pub(super) async fn test_before_saving(
     (id, directory): (DirectoryId, &Directory),
     new: &DirectoryKind,
     test: ConnectionTest,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     if !needs_test(&directory.kind, new, test) {
         return Ok(());
     }
@@ -63,17 +63,13 @@ async fn try_connection(
     id: DirectoryId,
     directory: &Directory,
     kind: &DirectoryKind,
-) -> Result<Outcome, AdminError> {
+) -> Result<Outcome> {
     let draft = Directory { kind: with_short_timeout(kind), ..directory.clone() };
     let outcome = tokio::time::timeout(TEST_TIMEOUT, try_draft(caller, id, &draft)).await;
     outcome.unwrap_or_else(|_| Ok(Outcome::Unreachable("the test timed out".to_owned())))
 }
 
-async fn try_draft(
-    caller: &Caller,
-    id: DirectoryId,
-    draft: &Directory,
-) -> Result<Outcome, AdminError> {
+async fn try_draft(caller: &Caller, id: DirectoryId, draft: &Directory) -> Result<Outcome> {
     let directories = caller.reach.directories.for_draft();
     let Some(bind) = bind_of(&draft.kind) else {
         let silent = "no server responded; check the servers and the shared secret";

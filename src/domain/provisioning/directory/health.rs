@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{Caller, Result};
 use watchword_api::{AlertCode, AlertView};
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, compiled_here};
@@ -44,7 +44,7 @@ pub(super) async fn check_directory(
     caller: &Caller,
     id: DirectoryId,
     directory: &Directory,
-) -> Result<Survey, AdminError> {
+) -> Result<Survey> {
     let survey = caller.reach.directories.survey(id, directory).await.map_err(refusal)?;
     if survey.ready().next().is_some() {
         caller.logins.observations.recent_errors.clear_directory(&directory.name);

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use watchword_admin_kit::address::host_and_port;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::LdapEdit;
 use watchword_core::directory::{Bind, Ldap, LdapServer, Search, Security, Trust};
 use watchword_core::id::DirectoryId;
@@ -31,7 +31,7 @@ pub(super) fn changed_ldap(
     id: DirectoryId,
     old: &Ldap,
     edit: &LdapEdit,
-) -> Result<Ldap, AdminError> {
+) -> Result<Ldap> {
     let was_unprotected = old.servers.iter().any(|server| server.security == Security::None);
     let unprotected = edit.unprotected.unwrap_or(was_unprotected);
     let servers: Arc<[LdapServer]> = match &edit.servers {
@@ -60,12 +60,7 @@ pub(super) fn changed_ldap(
     })
 }
 
-fn changed_bind(
-    caller: &Caller,
-    id: DirectoryId,
-    old: &Bind,
-    edit: &LdapEdit,
-) -> Result<Bind, AdminError> {
+fn changed_bind(caller: &Caller, id: DirectoryId, old: &Bind, edit: &LdapEdit) -> Result<Bind> {
     let searches = edit.base.is_some() || edit.filter.is_some() || edit.account.is_some();
     if let Some(template) = &edit.template {
         if searches || edit.password.is_some() {
@@ -126,7 +121,7 @@ fn changed_bind(
 }
 
 /// Reads the name of a domain in DNS. It may be empty.
-pub(super) fn parse_domain(typed: &str) -> Result<Arc<str>, AdminError> {
+pub(super) fn parse_domain(typed: &str) -> Result<Arc<str>> {
     let domain = typed.trim().trim_end_matches('.').to_ascii_lowercase();
     let is_label = |label: &str| {
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_');
@@ -155,7 +150,7 @@ fn bracketed(filter: &str) -> Arc<str> {
 }
 
 /// `ldaps://HOST[:PORT]` or `ldap://HOST[:PORT]`; an IPv6 address in brackets.
-pub(super) fn parse_server(url: &str, unprotected: bool) -> Result<LdapServer, AdminError> {
+pub(super) fn parse_server(url: &str, unprotected: bool) -> Result<LdapServer> {
     let malformed = || {
         AdminError::field(
             "servers",

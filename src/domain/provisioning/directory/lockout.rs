@@ -5,7 +5,7 @@
 //! Familiar and unfamiliar origins share one counter, so the limit bounds what both send together.
 
 use watchword_admin_kit::find::find_directory;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, Advice, Remedy};
 use watchword_base::compiled_here;
 use watchword_core::directory::DirectoryKind;
@@ -29,11 +29,7 @@ struct OwnLockout {
 /// show its rules. It also says if the directory rejects the service account, or soon will.
 #[compiled_here]
 impl Handler<api::ListDirectoryFindings> for Directories {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListDirectoryFindings,
-    ) -> Result<Vec<Advice>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListDirectoryFindings) -> Result<Vec<Advice>> {
         let state = caller.state_for(api::ListDirectoryFindings::NEEDS).await?;
         let (id, directory) = find_directory(&state, &op.name)?;
         let mut problem = None;
@@ -58,11 +54,7 @@ impl Handler<api::ListDirectoryFindings> for Directories {
 
 #[compiled_here]
 impl Handler<api::AdviseDirectory> for Directories {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::AdviseDirectory,
-    ) -> Result<Vec<String>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AdviseDirectory) -> Result<Vec<String>> {
         Ok(Advice::sentences(
             &self.handle(caller, api::ListDirectoryFindings { name: op.name }).await?,
         ))

@@ -18,7 +18,7 @@ use watchword_admin_kit::caller::test_record::tested_name;
 use watchword_admin_kit::find::find_directory;
 use watchword_admin_kit::host::ldap_ports::refuse_loop;
 use watchword_admin_kit::user::end_date::last_day;
-use watchword_admin_kit::{AdminError, Caller, Handler, validation_hint};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result, validation_hint};
 use watchword_api::{
     self as api, DirectoryFields, DirectoryReport, DirectoryType, DirectoryView, LdapView, Person,
     RadiusView, Versioned,
@@ -45,11 +45,7 @@ const TIMEOUT_MS: u64 = 2_000;
 
 #[compiled_here]
 impl Handler<api::AddDirectory> for Directories {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::AddDirectory,
-    ) -> Result<DirectoryView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddDirectory) -> Result<DirectoryView> {
         let spec = op.body;
         caller.follow_data_key().await?;
         let id = DirectoryId(caller.draw()?);
@@ -80,7 +76,7 @@ impl Handler<api::EditDirectory> for Directories {
         &self,
         caller: &Caller,
         op: api::EditDirectory,
-    ) -> Result<Versioned<DirectoryView>, AdminError> {
+    ) -> Result<Versioned<DirectoryView>> {
         let (name, edit) = (op.name.as_str(), op.body);
         let new_name = edit.name.as_deref().map(str::trim);
         if let Some(DirectoryFields::Ldap(api::LdapEdit { servers: Some(urls), .. })) = &edit.fields
@@ -118,7 +114,7 @@ impl Handler<api::EditDirectory> for Directories {
         &self,
         caller: &Caller,
         op: api::EditDirectory,
-    ) -> Result<Versioned<DirectoryView>, AdminError> {
+    ) -> Result<Versioned<DirectoryView>> {
         let name = op.body.name.map_or(op.name, |name| name.trim().to_owned());
         caller.call(self, api::ShowDirectory { name }).await
     }
@@ -130,7 +126,7 @@ fn changed_kind(
     id: DirectoryId,
     directory: &Directory,
     fields: &DirectoryFields,
-) -> Result<DirectoryKind, AdminError> {
+) -> Result<DirectoryKind> {
     let kind = match (&directory.kind, fields) {
         (DirectoryKind::Ldap(old), DirectoryFields::Ldap(edit)) => {
             DirectoryKind::Ldap(changed_ldap(caller, id, old, edit)?)
@@ -156,7 +152,7 @@ fn changed_kind(
 
 #[compiled_here]
 impl Handler<api::RemoveDirectory> for Directories {
-    async fn handle(&self, caller: &Caller, op: api::RemoveDirectory) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveDirectory) -> Result<()> {
         let (directory, _) = find_directory(&caller.state().await?, &op.name)?;
         caller.propose(RemoveDirectory { directory }.into()).await
     }
@@ -168,7 +164,7 @@ impl Handler<api::ShowDirectory> for Directories {
         &self,
         caller: &Caller,
         op: api::ShowDirectory,
-    ) -> Result<Versioned<DirectoryView>, AdminError> {
+    ) -> Result<Versioned<DirectoryView>> {
         let state = caller.state_for(api::ShowDirectory::NEEDS).await?;
         let (id, directory) = find_directory(&state, &op.name)?;
         Ok(versioned(&RecordVersion::directory(&state, id), view(&state, id, directory)))
@@ -177,11 +173,7 @@ impl Handler<api::ShowDirectory> for Directories {
 
 #[compiled_here]
 impl Handler<api::ListDirectories> for Directories {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListDirectories,
-    ) -> Result<Vec<DirectoryView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListDirectories) -> Result<Vec<DirectoryView>> {
         let state = caller.state_for(api::ListDirectories::NEEDS).await?;
         let views = state.directories().map(|(id, directory)| view(&state, id, directory));
         let mut views: Vec<_> = views.collect();
@@ -198,7 +190,7 @@ impl Handler<api::TestDirectory> for Directories {
         &self,
         caller: &Caller,
         op: api::TestDirectory,
-    ) -> Result<Vec<DirectoryReport>, AdminError> {
+    ) -> Result<Vec<DirectoryReport>> {
         let test = op.body;
         let state = caller.state_for(api::TestDirectory::NEEDS).await?;
         let (id, directory) = find_directory(&state, &op.name)?;
@@ -236,11 +228,7 @@ impl Handler<api::TestDirectory> for Directories {
 
 #[compiled_here]
 impl Handler<api::ListPeople> for Directories {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListPeople,
-    ) -> Result<Vec<Person>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListPeople) -> Result<Vec<Person>> {
         let name = op.name.as_str();
         let state = caller.state_for(api::ListPeople::NEEDS).await?;
         let (id, directory) = find_directory(&state, name)?;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use watchword_admin_kit::address::host_and_port;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::RadiusEdit;
 use watchword_core::client::Requirement;
 use watchword_core::directory::{Probe, RadiusServer, RadiusTarget, RadiusTransport, Trust};
@@ -39,7 +39,7 @@ pub(super) fn changed_target(
     id: DirectoryId,
     old: &RadiusTarget,
     edit: &RadiusEdit,
-) -> Result<RadiusTarget, AdminError> {
+) -> Result<RadiusTarget> {
     let was_tls = matches!(old.transport, RadiusTransport::Tls(_));
     let (servers, is_tls) = match &edit.servers {
         Some(servers) => parse_servers(servers)?,
@@ -69,7 +69,7 @@ fn changed_secret(
     id: DirectoryId,
     old: &RadiusTransport,
     edit: &RadiusEdit,
-) -> Result<Sealed, AdminError> {
+) -> Result<Sealed> {
     if edit.authorities.is_some() || edit.fingerprints.is_some() {
         let text = "certificate settings apply only to RadSec servers (radsec://HOST)".to_owned();
         return Err(AdminError::invalid(text));
@@ -96,7 +96,7 @@ fn changed_secret(
     }
 }
 
-fn changed_tls(old: &RadiusTransport, edit: &RadiusEdit) -> Result<Trust, AdminError> {
+fn changed_tls(old: &RadiusTransport, edit: &RadiusEdit) -> Result<Trust> {
     if edit.secret.is_some() {
         let text = "RadSec servers (radsec://HOST) do not use a shared secret".to_owned();
         return Err(AdminError::field("secret", text));
@@ -109,7 +109,7 @@ fn changed_tls(old: &RadiusTransport, edit: &RadiusEdit) -> Result<Trust, AdminE
 }
 
 /// Servers, and whether they are reached over TLS.
-fn parse_servers(texts: &[String]) -> Result<(Arc<[RadiusServer]>, bool), AdminError> {
+fn parse_servers(texts: &[String]) -> Result<(Arc<[RadiusServer]>, bool)> {
     let servers = texts.iter().map(|text| parse_server(text)).collect::<Result<Vec<_>, _>>()?;
     let is_tls = servers.iter().any(|(_, is_tls)| *is_tls);
     if servers.iter().any(|(_, other)| *other != is_tls) {
@@ -121,7 +121,7 @@ fn parse_servers(texts: &[String]) -> Result<(Arc<[RadiusServer]>, bool), AdminE
 
 /// `HOST[:PORT]` or `radsec://HOST[:PORT]`, an IPv6 address in brackets, and whether it is the
 /// latter.
-fn parse_server(text: &str) -> Result<(RadiusServer, bool), AdminError> {
+fn parse_server(text: &str) -> Result<(RadiusServer, bool)> {
     let (rest, standard, is_tls) = match text.trim().strip_prefix(SCHEME) {
         Some(rest) => (rest, RADSEC_PORT, true),
         None => (text.trim(), PORT, false),

@@ -3,7 +3,7 @@
 //! Nobody can read the secret back. So nobody who does not know it may have it sent to another
 //! server, or over a weaker connection.
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::DirectoryFields;
 use watchword_core::directory::{DirectoryKind, Ldap, LdapServer, RadiusServer, Security, Trust};
 
@@ -12,7 +12,7 @@ pub(super) fn check(
     old: &DirectoryKind,
     new: &DirectoryKind,
     edit: &DirectoryFields,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     let (field, secret, given) = match edit {
         DirectoryFields::Ldap(edit) => ("password", "service account password", &edit.password),
         DirectoryFields::Radius(edit) => ("secret", "shared secret", &edit.secret),

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use watchword_admin_kit::directory::ldap_of;
 use watchword_admin_kit::find::find_directory;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{
     self as api, DirectoryLocation, DirectoryServer, DirectoryServerState, DirectoryServers,
 };
@@ -26,7 +26,7 @@ impl Handler<api::DiscoverDirectory> for Directories {
         &self,
         caller: &Caller,
         op: api::DiscoverDirectory,
-    ) -> Result<DirectoryServers, AdminError> {
+    ) -> Result<DirectoryServers> {
         caller.state_for(api::DiscoverDirectory::NEEDS).await?;
         Ok(view(&discover(&op.body).await?.1))
     }
@@ -42,7 +42,7 @@ impl Handler<api::ListDirectoryServers> for Directories {
         &self,
         caller: &Caller,
         op: api::ListDirectoryServers,
-    ) -> Result<DirectoryServers, AdminError> {
+    ) -> Result<DirectoryServers> {
         let state = caller.state_for(api::ListDirectoryServers::NEEDS).await?;
         let (id, directory) = find_directory(&state, &op.name)?;
         ldap_of(directory)?;
@@ -51,7 +51,7 @@ impl Handler<api::ListDirectoryServers> for Directories {
 }
 
 /// Finds the servers of a directory that is not saved yet.
-pub(super) async fn discover(typed: &DirectoryLocation) -> Result<(Location, Survey), AdminError> {
+pub(super) async fn discover(typed: &DirectoryLocation) -> Result<(Location, Survey)> {
     let location = parse_location(typed, "ldap")?;
     let survey = location.survey().await.map_err(refusal)?;
     // Some firewalls let only port 636 pass, and some servers listen only there.
@@ -69,7 +69,7 @@ pub(super) async fn discover(typed: &DirectoryLocation) -> Result<(Location, Sur
 }
 
 /// `scheme` is for servers that come without one, from DNS or from the administrator.
-fn parse_location(typed: &DirectoryLocation, scheme: &str) -> Result<Location, AdminError> {
+fn parse_location(typed: &DirectoryLocation, scheme: &str) -> Result<Location> {
     let domain = parse_domain(&typed.domain)?;
     let server = |text: &String| match text.trim() {
         url if url.contains("://") => parse_server(url, typed.unprotected),

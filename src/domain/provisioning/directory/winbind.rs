@@ -1,6 +1,6 @@
 //! Directories that are Windows domains, asked through winbind.
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{WinbindEdit, WinbindView};
 use watchword_core::directory::Winbind;
 
@@ -19,7 +19,7 @@ pub(super) fn none() -> Winbind {
 }
 
 /// `old` with the changes in `edit`.
-pub(super) fn changed(old: &Winbind, edit: &WinbindEdit) -> Result<Winbind, AdminError> {
+pub(super) fn changed(old: &Winbind, edit: &WinbindEdit) -> Result<Winbind> {
     let text = |new: &Option<String>, old: &std::sync::Arc<str>| {
         new.as_deref().map_or_else(|| old.clone(), |new| new.trim().into())
     };

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, Page, ScimGroupQuery, ScimGroupView, ScimReference};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
@@ -28,7 +28,7 @@ impl Handler<api::ListScimGroups> for Scim {
         &self,
         caller: &Caller,
         op: api::ListScimGroups,
-    ) -> Result<Page<ScimGroupView>, AdminError> {
+    ) -> Result<Page<ScimGroupView>> {
         let state = caller.state_for(api::ListScimGroups::NEEDS).await?;
         let source = scim_source(caller, &state)?;
         let ScimGroupQuery { id, name, external_id, members, skip, limit } = op.query;
@@ -44,11 +44,7 @@ impl Handler<api::ListScimGroups> for Scim {
 
 #[compiled_here]
 impl Handler<api::AddScimGroup> for Scim {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::AddScimGroup,
-    ) -> Result<ScimGroupView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddScimGroup) -> Result<ScimGroupView> {
         let api::ScimGroupSpec { name, external_id, members } = op.body;
         let state = caller.state().await?;
         let source = scim_source(caller, &state)?;
@@ -73,7 +69,7 @@ impl Handler<api::AddScimGroup> for Scim {
 
 #[compiled_here]
 impl Handler<api::EditScimGroup> for Scim {
-    async fn handle(&self, caller: &Caller, op: api::EditScimGroup) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EditScimGroup) -> Result<()> {
         let edit = op.body;
         let state = caller.state().await?;
         let source = scim_source(caller, &state)?;
@@ -130,7 +126,7 @@ impl Handler<api::EditScimGroup> for Scim {
 
 #[compiled_here]
 impl Handler<api::RemoveScimGroup> for Scim {
-    async fn handle(&self, caller: &Caller, op: api::RemoveScimGroup) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveScimGroup) -> Result<()> {
         let state = caller.state().await?;
         let source = scim_source(caller, &state)?;
         source.check_not_paused()?;
@@ -162,7 +158,7 @@ async fn take_out(
     group: ObjectId,
     leaving: &[Membership],
     later: Turnover,
-) -> Result<Vec<AdminError>, AdminError> {
+) -> Result<Vec<AdminError>> {
     let sent = source.state.scim_group(source.id, group);
     let fed = sent.and_then(|sent| source.state.group_fed_by(source.source, sent));
     let (mut rest, mut refused) = (source.counted(group, leaving, later), Vec::new());
@@ -183,7 +179,7 @@ async fn set_memberships(
     group: ObjectId,
     all: &[Membership],
     to_come: ToCome,
-) -> Result<Vec<AdminError>, AdminError> {
+) -> Result<Vec<AdminError>> {
     let mut refused = Vec::new();
     for batch in all.chunks(BATCH_PEOPLE_MAX) {
         let set = |source: ScimSource<'_>| {
@@ -203,7 +199,7 @@ async fn set_memberships(
 }
 
 impl<'a> ScimSource<'a> {
-    fn find_group(self, id: &str) -> Result<(ObjectId, &'a ScimGroup), AdminError> {
+    fn find_group(self, id: &str) -> Result<(ObjectId, &'a ScimGroup)> {
         let group = |id| Some((id, &**self.state.scim_group(self.id, id)?));
         let found = id.parse().ok().and_then(group);
         found.ok_or_else(|| AdminError::NotFound { what: "group", name: id.to_owned() })

@@ -11,7 +11,7 @@ mod skipped;
 pub mod source;
 pub(crate) mod user;
 
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::{Page, page_size};
 use watchword_core::Refusal;
 use watchword_core::access::actor::Actor;
@@ -53,7 +53,7 @@ struct Reported<T> {
 }
 
 /// The source whose token the caller has shown.
-fn scim_source<'a>(caller: &Caller, state: &'a State) -> Result<ScimSource<'a>, AdminError> {
+fn scim_source<'a>(caller: &Caller, state: &'a State) -> Result<ScimSource<'a>> {
     let found = match caller.context.actor {
         Actor::Application { client, .. } => state.source_of_client(client),
         _ => None,
@@ -69,8 +69,8 @@ fn scim_source<'a>(caller: &Caller, state: &'a State) -> Result<ScimSource<'a>, 
 async fn report<T>(
     scim: &Scim,
     caller: &Caller,
-    make: impl Fn(ScimSource<'_>) -> Result<(Vec<SourcePerson>, T), AdminError>,
-) -> Result<T, AdminError> {
+    make: impl Fn(ScimSource<'_>) -> Result<(Vec<SourcePerson>, T)>,
+) -> Result<T> {
     let Reported { made, refused } = report_each(scim, caller, make, ToCome::default()).await?;
     refused.into_iter().next().map_or(Ok(made), Err)
 }
@@ -79,9 +79,9 @@ async fn report<T>(
 async fn report_each<T>(
     scim: &Scim,
     caller: &Caller,
-    make: impl Fn(ScimSource<'_>) -> Result<(Vec<SourcePerson>, T), AdminError>,
+    make: impl Fn(ScimSource<'_>) -> Result<(Vec<SourcePerson>, T)>,
     to_come: ToCome,
-) -> Result<Reported<T>, AdminError> {
+) -> Result<Reported<T>> {
     for _ in 0..TRIES_MAX {
         let state = caller.state().await?;
         let source = scim_source(caller, &state)?;
@@ -126,7 +126,7 @@ fn refusal(outcome: PersonOutcome, who: String) -> Option<AdminError> {
 
 impl<'a> ScimSource<'a> {
     /// A client drops a request that is refused, but repeats one that cannot be answered now.
-    fn check_not_paused(self) -> Result<(), AdminError> {
+    fn check_not_paused(self) -> Result<()> {
         match self.source.is_paused {
             true => Err(AdminError::NotNow(Refusal::SourcePaused(self.source.name.clone()))),
             false => Ok(()),
@@ -144,13 +144,13 @@ impl<'a> ScimSource<'a> {
         self.own(self.state.linked_user(self.id, id)?.1).filter(|one| !one.record.is_deleted)
     }
 
-    fn find_user(self, id: &str) -> Result<ScimUser<'a>, AdminError> {
+    fn find_user(self, id: &str) -> Result<ScimUser<'a>> {
         let found = id.parse().ok().and_then(|id| self.user(id));
         found.ok_or_else(|| AdminError::NotFound { what: "user", name: id.to_owned() })
     }
 
     /// The report that gives `user` this record, unless somebody has changed the user by then.
-    fn changed(self, user: ScimUser<'_>, record: ScimRecord) -> Result<SourcePerson, AdminError> {
+    fn changed(self, user: ScimUser<'_>, record: ScimRecord) -> Result<SourcePerson> {
         self.person(user.link.object, record.into(), user.link.revision)
     }
 }

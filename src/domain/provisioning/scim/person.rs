@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::Deserialize;
 use serde_json::Value;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_core::id::{ObjectId, SourceId};
 use watchword_core::state::State;
 use watchword_core::sync::{Presence, ScimRecord, SourceLink, SourcePerson, SyncRule, SyncSource};
@@ -72,7 +72,7 @@ impl ScimSource<'_> {
         id: ObjectId,
         record: Arc<ScimRecord>,
         revision: u64,
-    ) -> Result<SourcePerson, AdminError> {
+    ) -> Result<SourcePerson> {
         let sent = UserAttributes::parse(&record.attributes)?;
         let groups =
             record.groups.iter().filter_map(|group| self.state.scim_group(self.id, *group));
@@ -112,7 +112,7 @@ impl ScimSource<'_> {
     }
 
     /// The values of the additional attributes that the source has picked.
-    fn picked_attributes(self, record: &ScimRecord) -> Result<Vec<Attribute>, AdminError> {
+    fn picked_attributes(self, record: &ScimRecord) -> Result<Vec<Attribute>> {
         if self.source.attributes.is_empty() {
             return Ok(Vec::new());
         }
@@ -128,7 +128,7 @@ impl ScimSource<'_> {
 }
 
 impl UserAttributes {
-    pub(super) fn parse(attributes: &str) -> Result<Self, AdminError> {
+    pub(super) fn parse(attributes: &str) -> Result<Self> {
         serde_json::from_str(attributes).map_err(unreadable)
     }
 

@@ -1,7 +1,7 @@
 //! Tells administrators what a SCIM request has skipped. The client gets its usual answer, so its own log
 //! shows nothing.
 
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{Caller, Result};
 use watchword_core::id::ObjectId;
 use watchword_core::sync::{Presence, SourcePerson};
 
@@ -18,7 +18,7 @@ pub(super) async fn list_skipped(
     caller: &Caller,
     object: ObjectId,
     reasons: &[String],
-) -> Result<(), AdminError> {
+) -> Result<()> {
     if reasons.is_empty() {
         return Ok(());
     }
@@ -39,11 +39,7 @@ pub(super) async fn list_skipped(
 }
 
 /// Takes a group off that list. The next report about a user does the same for the user.
-pub(super) async fn unlist_group(
-    scim: &Scim,
-    caller: &Caller,
-    group: ObjectId,
-) -> Result<(), AdminError> {
+pub(super) async fn unlist_group(scim: &Scim, caller: &Caller, group: ObjectId) -> Result<()> {
     report(scim, caller, |_| Ok((vec![SourcePerson::new(group, Presence::Gone)], ()))).await
 }
 

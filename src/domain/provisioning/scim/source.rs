@@ -2,7 +2,7 @@
 
 use watchword_admin_kit::access::digest;
 use watchword_admin_kit::find::find_source;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, SCIM_PATH, ScimConnection, ScimSourceSpec};
 use watchword_base::compiled_here;
 use watchword_core::access::permission::Permission;
@@ -18,11 +18,7 @@ use crate::sync::handler::user_attribute::missing_defaults;
 
 #[compiled_here]
 impl Handler<api::AddScimSource> for Scim {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::AddScimSource,
-    ) -> Result<ScimConnection, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddScimSource) -> Result<ScimConnection> {
         let client = add_scim_source(caller, &op.body).await?;
         Ok(add_scim_token(caller, op.body.name.trim(), client, None).await?.1)
     }
@@ -30,20 +26,13 @@ impl Handler<api::AddScimSource> for Scim {
 
 #[compiled_here]
 impl Handler<api::RenewScimToken> for Scim {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::RenewScimToken,
-    ) -> Result<ScimConnection, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RenewScimToken) -> Result<ScimConnection> {
         replace_scim_token(caller, &op.name, None).await
     }
 }
 
 /// Adds a source that has no token yet, and returns its client.
-pub async fn add_scim_source(
-    caller: &Caller,
-    spec: &ScimSourceSpec,
-) -> Result<ClientId, AdminError> {
+pub async fn add_scim_source(caller: &Caller, spec: &ScimSourceSpec) -> Result<ClientId> {
     let (id, client) = (SourceId(caller.draw()?), ClientId(caller.draw()?));
     caller.follow_data_key().await?;
     let mut source = new_scim_source(spec.name.trim(), client);
@@ -59,7 +48,7 @@ pub async fn replace_scim_token(
     caller: &Caller,
     name: &str,
     supplied: Option<&str>,
-) -> Result<ScimConnection, AdminError> {
+) -> Result<ScimConnection> {
     let state = caller.state_for(api::RenewScimToken::NEEDS).await?;
     let (_, source) = find_source(&state, name)?;
     let SourceKind::Scim { client } = source.kind else {
@@ -79,7 +68,7 @@ async fn add_scim_token(
     source: &str,
     client: ClientId,
     supplied: Option<&str>,
-) -> Result<(AccessId, ScimConnection), AdminError> {
+) -> Result<(AccessId, ScimConnection)> {
     let ((id, token), state) = (caller.new_key(supplied)?, caller.state().await?);
     let key = AddKey {
         id,

@@ -1,7 +1,7 @@
 //! The users of a SCIM source. Clients find users by name, so this tells a newcomer from a leaver who had the
 //! same name.
 
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, Page, ScimReference, ScimUserQuery, ScimUserView};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
@@ -20,11 +20,7 @@ use crate::sync::batch::ToCome;
 
 #[compiled_here]
 impl Handler<api::ListScimUsers> for Scim {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListScimUsers,
-    ) -> Result<Page<ScimUserView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListScimUsers) -> Result<Page<ScimUserView>> {
         let state = caller.state_for(api::ListScimUsers::NEEDS).await?;
         let source = scim_source(caller, &state)?;
         Ok(page(source.users(&op.query), op.query.skip, op.query.limit, |one| {
@@ -35,11 +31,7 @@ impl Handler<api::ListScimUsers> for Scim {
 
 #[compiled_here]
 impl Handler<api::AddScimUser> for Scim {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::AddScimUser,
-    ) -> Result<ScimUserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddScimUser) -> Result<ScimUserView> {
         let (attributes, new) = (op.body.attributes, ObjectId(caller.draw()?));
         let sent = UserAttributes::parse(&attributes)?;
         let add = |source: ScimSource<'_>| {
@@ -63,11 +55,7 @@ impl Handler<api::AddScimUser> for Scim {
 
 #[compiled_here]
 impl Handler<api::EditScimUser> for Scim {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::EditScimUser,
-    ) -> Result<ScimUserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EditScimUser) -> Result<ScimUserView> {
         let api::ScimUserEdit { attributes, previous, skipped } = &op.body;
         let sent = UserAttributes::parse(attributes)?;
         let edit = |source: ScimSource<'_>| {
@@ -111,7 +99,7 @@ impl Handler<api::EditScimUser> for Scim {
 
 #[compiled_here]
 impl Handler<api::RemoveScimUser> for Scim {
-    async fn handle(&self, caller: &Caller, op: api::RemoveScimUser) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveScimUser) -> Result<()> {
         report(self, caller, |source| Ok((vec![source.deleted(source.find_user(&op.id)?)?], ())))
             .await
     }
@@ -128,7 +116,7 @@ pub(crate) async fn separate_from_leaver(
     caller: &Caller,
     id: SourceId,
     user: UserId,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     let state = caller.state().await?;
     let source = state.source(id).ok_or(Refusal::SourceUnknown)?;
     let source = ScimSource { state: &state, id, source };
@@ -143,7 +131,7 @@ pub(crate) async fn separate_from_leaver(
     Ok(())
 }
 
-async fn scim_user_view(caller: &Caller, id: &str) -> Result<ScimUserView, AdminError> {
+async fn scim_user_view(caller: &Caller, id: &str) -> Result<ScimUserView> {
     let state = caller.state().await?;
     let source = scim_source(caller, &state)?;
     Ok(source.user_view(source.find_user(id)?))
@@ -181,7 +169,7 @@ impl<'a> ScimSource<'a> {
 
     /// Checks that the client has no other user with this name. If it has a leaver who is known to be another
     /// person, this returns the report that deletes that one.
-    fn make_room(self, sent: &UserAttributes) -> Result<Option<SourcePerson>, AdminError> {
+    fn make_room(self, sent: &UserAttributes) -> Result<Option<SourcePerson>> {
         FullName::canonical(&sent.user_name)?;
         let holder = self.state.named(&sent.user_name).and_then(|(_, user)| self.own(user));
         let Some(holder) = holder.filter(|holder| !holder.record.is_deleted) else {
@@ -201,11 +189,7 @@ impl<'a> ScimSource<'a> {
     }
 
     /// What the state has ignored in the attributes of an inactive user, for whom it lists no problem itself.
-    fn ignored_of_leaver(
-        self,
-        user: ScimUser<'_>,
-        sent: &UserAttributes,
-    ) -> Result<Vec<String>, AdminError> {
+    fn ignored_of_leaver(self, user: ScimUser<'_>, sent: &UserAttributes) -> Result<Vec<String>> {
         let remark = self.changed(user, user.record.clone())?.remark;
         let mut ignored = Vec::from_iter((!remark.is_empty()).then(|| remark.to_string()));
         let holder = self.state.named(&sent.user_name);
@@ -241,7 +225,7 @@ impl<'a> ScimSource<'a> {
         user: ScimUser<'_>,
         old: &UserAttributes,
         sent: &UserAttributes,
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         let is_proven =
             user.record.has_permanent_id(user.user) && old.external_id == sent.external_id;
         let returns = !old.is_active() && sent.is_active();
@@ -256,7 +240,7 @@ impl<'a> ScimSource<'a> {
     }
 
     /// The report that hides a user from the client, and makes it a leaver.
-    fn deleted(self, user: ScimUser<'_>) -> Result<SourcePerson, AdminError> {
+    fn deleted(self, user: ScimUser<'_>) -> Result<SourcePerson> {
         self.changed(
             user,
             ScimRecord { is_deleted: true, groups: [].into(), ..user.record.clone() },

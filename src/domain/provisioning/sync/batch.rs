@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_base::random;
 use watchword_cluster::{ProposeError, off_thread};
 use watchword_core::access::actor::Actor;
@@ -181,7 +181,7 @@ impl Synchroniser {
         id: SourceId,
         people: Vec<SourcePerson>,
         to_come: ToCome,
-    ) -> Result<Vec<PersonOutcome>, AdminError> {
+    ) -> Result<Vec<PersonOutcome>> {
         let (source, status) =
             state.source(id).zip(state.source_status(id)).ok_or(Refusal::SourceUnknown)?;
         let compared: Vec<_> =
@@ -213,11 +213,7 @@ impl Target<'_> {
     }
 
     /// Below feature level 6, `apply` holds leavers and removed members. This takes their access away.
-    pub(super) async fn approve_overdue(
-        &self,
-        source: SourceId,
-        node: NodeId,
-    ) -> Result<(), AdminError> {
+    pub(super) async fn approve_overdue(&self, source: SourceId, node: NodeId) -> Result<()> {
         let Some(version) = self.state().overdue_approval(source) else { return Ok(()) };
         self.change(ApproveLeavers { source, version }).await?;
         loop {
@@ -237,7 +233,7 @@ impl Target<'_> {
         fence: BatchFence,
         compared: &[Compared],
         mut to_come: ToCome,
-    ) -> Result<Vec<PersonOutcome>, AdminError> {
+    ) -> Result<Vec<PersonOutcome>> {
         let changes: Vec<_> = compared.iter().filter(|it| it.forecast.needs_entry).collect();
         to_come.add(changes.iter().copied());
         let (mut applied, mut size) = (Vec::new(), ENTRY_PEOPLE_MAX);

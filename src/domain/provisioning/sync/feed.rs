@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryStreamExt, future};
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_base::clock;
 use watchword_cluster::{Cluster, off_thread};
 use watchword_core::Refusal;
@@ -24,8 +24,7 @@ use watchword_directory::{
 };
 
 use super::batch::ENTRY_PEOPLE_MAX;
-use super::describe::describe;
-use super::describe::describe_group;
+use super::describe::{describe, describe_group};
 use super::reader::PeopleReader;
 use super::{SyncError, Synchroniser};
 use crate::scim::person::stored_person;
@@ -69,7 +68,7 @@ impl Feed {
         source: &Arc<SyncSource>,
         cursor: Option<Arc<[u8]>>,
         allows_syncrepl: bool,
-    ) -> Result<Self, AdminError> {
+    ) -> Result<Self> {
         let directory = match source.directory() {
             Some(it) => {
                 Some((it.id, state.directory(it.id).ok_or(Refusal::DirectoryUnknown)?.clone()))

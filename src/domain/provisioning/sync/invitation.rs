@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use tokio::time::{Instant, sleep};
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_admin_kit::mail::concerns_all_mail;
 use watchword_admin_kit::mail::invitation::{invitation_mail, usual_ms};
 use watchword_admin_kit::mail::reminder::{code_of, start_reminders};
@@ -109,7 +109,7 @@ impl Synchroniser {
 
 impl Outbox<'_> {
     /// Sends a few mails. Returns how long to pause before the next round.
-    async fn round(&mut self) -> Result<Option<Duration>, AdminError> {
+    async fn round(&mut self) -> Result<Option<Duration>> {
         self.record_sent().await?;
         let (sync, source) = (self.sync, self.source);
         if !sync.replica.cluster.look(|state| has_invitations(state, source)) {
@@ -158,7 +158,7 @@ impl Outbox<'_> {
     }
 
     /// Makes codes until enough letters are due for a round. Returns whether it has proposed any.
-    async fn make_codes(&mut self) -> Result<bool, AdminError> {
+    async fn make_codes(&mut self) -> Result<bool> {
         let (sync, source) = (self.sync, self.source);
         let wanted = MAILS_AT_ONCE - self.due().count();
         let users: Vec<_> = {
@@ -202,7 +202,7 @@ impl Outbox<'_> {
         self.due().filter_map(mail).collect()
     }
 
-    async fn record_sent(&mut self) -> Result<(), AdminError> {
+    async fn record_sent(&mut self) -> Result<()> {
         let sent = self.letters.iter().filter(|(_, letter)| letter.due.is_none());
         let (users, codes): (Vec<_>, Vec<_>) =
             sent.map(|(&user, letter)| (user, (letter.digest, letter.seed))).unzip();

@@ -10,11 +10,9 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use tokio::time::{MissedTickBehavior, sleep};
-use watchword_admin_kit::AdminError;
-use watchword_admin_kit::LeaderTask;
-use watchword_base::clock;
-use watchword_base::compiled_here;
+use watchword_admin_kit::{AdminError, LeaderTask, Result};
 use watchword_base::error_chain::chain;
+use watchword_base::{clock, compiled_here};
 use watchword_core::Refusal;
 use watchword_core::command::SweepLeavers;
 use watchword_core::id::SourceId;
@@ -64,7 +62,7 @@ impl LeaderTask for SyncSchedule {
     const INTERVAL: Duration = LOOK;
     const FAILURE: &str = "cannot synchronise users; will retry";
 
-    async fn step(&mut self) -> Result<(), AdminError> {
+    async fn step(&mut self) -> Result<()> {
         self.sync.synchronise(&mut self.refusals).await;
         Ok(())
     }
@@ -125,7 +123,7 @@ impl Synchroniser {
     }
 
     /// Disables the leavers of a source who need no longer wait, and deletes those whose time is over.
-    async fn sweep_leavers(&self, source: SourceId) -> Result<(), AdminError> {
+    async fn sweep_leavers(&self, source: SourceId) -> Result<()> {
         Target::Cluster(&self.replica).approve_overdue(source, self.replica.node()).await?;
         let mut pace = Pace::new(&self.replica.cluster);
         loop {

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use watchword_admin_kit::caller::read_modify_write::guarded;
 use watchword_admin_kit::find::find_source;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, AffectedPerson, Namesake};
 use watchword_base::compiled_here;
 use watchword_core::State;
@@ -141,7 +141,7 @@ pub(super) fn losing_names(before: &State, after: &State) -> impl Iterator<Item 
 
 #[compiled_here]
 impl Handler<api::RenameEntries> for Sources {
-    async fn handle(&self, caller: &Caller, op: api::RenameEntries) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RenameEntries) -> Result<()> {
         let state = caller.state_for(api::RenameEntries::NEEDS).await?;
         let (id, source) = find_source(&state, &op.name)?;
         if source.directory().is_none() {

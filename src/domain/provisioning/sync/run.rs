@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use tokio::time::sleep;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{PreviewView, listed};
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, random};
@@ -89,7 +89,7 @@ impl Synchroniser {
     ///
     /// # Errors
     /// When the cluster has not taken an entry. Nothing is recorded then, and the run is still due.
-    pub(super) async fn run_source(&self, id: SourceId) -> Result<RunEnding, AdminError> {
+    pub(super) async fn run_source(&self, id: SourceId) -> Result<RunEnding> {
         let Some((mut run, feed)) = Run::begin(self, id).await? else {
             return Ok(RunEnding::Over);
         };
@@ -129,7 +129,7 @@ impl Synchroniser {
         state: &State,
         id: SourceId,
         draft: &SyncSource,
-    ) -> Result<PreviewView, AdminError> {
+    ) -> Result<PreviewView> {
         let draft = Arc::new(SyncSource { is_paused: false, ..draft.clone() });
         // A preview keeps no cursor, and could not record that syncrepl failed.
         let allows_syncrepl = false;
@@ -198,10 +198,7 @@ impl<'a> Run<'a> {
 
     /// The run with its feed. `None`: no run is due after all. The state of a new leader may have
     /// been old.
-    async fn begin(
-        sync: &'a Synchroniser,
-        id: SourceId,
-    ) -> Result<Option<(Self, Feed)>, AdminError> {
+    async fn begin(sync: &'a Synchroniser, id: SourceId) -> Result<Option<(Self, Feed)>> {
         let (state, started) = (sync.replica.state().await?, clock::now());
         let found = state.source(id).zip(state.source_status(id));
         let Some((source, status)) = found.filter(|_| is_due(&state, id, started)) else {
@@ -433,11 +430,7 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    async fn propose(
-        &self,
-        compared: &[Compared],
-        to_come: ToCome,
-    ) -> Result<Vec<PersonOutcome>, AdminError> {
+    async fn propose(&self, compared: &[Compared], to_come: ToCome) -> Result<Vec<PersonOutcome>> {
         let (actor, fence) = (Actor::Node(self.sync.replica.node()), BatchFence::Run(self.ticket));
         let outcomes =
             self.target.propose_people(&actor, self.id, fence, compared, to_come).await?;
@@ -485,7 +478,7 @@ impl<'a> Run<'a> {
     }
 
     /// Records the result.
-    async fn end(mut self, cursor: Option<Arc<[u8]>>) -> Result<(), AdminError> {
+    async fn end(mut self, cursor: Option<Arc<[u8]>>) -> Result<()> {
         for (_, outcome) in self.contested.values() {
             self.report.counts.add(outcome.effect);
         }

@@ -3,7 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 
 use watchword_admin_kit::error::done;
-use watchword_admin_kit::{AdminError, Replica};
+use watchword_admin_kit::{AdminError, Replica, Result};
 use watchword_base::clock;
 use watchword_cluster::off_thread;
 use watchword_core::{Applied, Command, Entry, State};
@@ -27,7 +27,7 @@ impl Target<'_> {
     }
 
     /// Applies a command that changes nothing more if it is applied twice.
-    pub(super) async fn apply(&self, command: Command) -> Result<Applied, AdminError> {
+    pub(super) async fn apply(&self, command: Command) -> Result<Applied> {
         let shared = match self {
             Self::Cluster(replica) => {
                 return replica
@@ -48,7 +48,7 @@ impl Target<'_> {
     }
 
     /// The same for a command without a result.
-    pub(super) async fn change(&self, command: impl Into<Command>) -> Result<(), AdminError> {
+    pub(super) async fn change(&self, command: impl Into<Command>) -> Result<()> {
         done(self.apply(command.into()).await?)
     }
 }

@@ -1,7 +1,7 @@
 //! Issues printed letters.
 
 use watchword_admin_kit::mail::reminder::{code_of, open_code};
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, LETTERS_MAX, Letters};
 use watchword_base::{clock, compiled_here};
 use watchword_cluster::off_thread;
@@ -20,7 +20,7 @@ use crate::mail::campaign::{CampaignLetter, Channel};
 
 #[compiled_here]
 impl Handler<api::PrintLetters> for Campaigns {
-    async fn handle(&self, caller: &Caller, op: api::PrintLetters) -> Result<Letters, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::PrintLetters) -> Result<Letters> {
         let state = caller.state_for(api::PrintLetters::NEEDS).await?;
         let (campaign, record) = find_campaign(&state, &op.name)?;
         if state.settings().app_url().is_empty() {
@@ -73,7 +73,7 @@ fn named(
     state: &State,
     campaign: &Campaign,
     names: &[String],
-) -> Result<Vec<UserId>, AdminError> {
+) -> Result<Vec<UserId>> {
     if names.len() > LETTERS_MAX {
         return Err(AdminError::field(
             "users",
@@ -126,7 +126,7 @@ fn letter(
     state: &State,
     campaign: CampaignId,
     user: UserId,
-) -> Result<AddressedLetter, AdminError> {
+) -> Result<AddressedLetter> {
     let now = clock::now().max(state.time());
     let code = open_code(&caller.keys, state, user, now)?;
     let letter = CampaignLetter { campaign, user, code: code.as_ref(), channel: Channel::Paper };

@@ -10,7 +10,7 @@ mod warning;
 use std::sync::Arc;
 
 use watchword_admin_kit::mail::check_can_mail;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, CampaignSpec, CampaignView};
 use watchword_base::{clock, compiled_here};
 use watchword_core::campaign::Campaign;
@@ -23,18 +23,14 @@ use crate::Campaigns;
 pub(crate) fn find_campaign<'a>(
     state: &'a State,
     name: &str,
-) -> Result<(CampaignId, &'a Arc<Campaign>), AdminError> {
+) -> Result<(CampaignId, &'a Arc<Campaign>)> {
     let unknown = || AdminError::NotFound { what: "campaign", name: name.to_owned() };
     state.campaign_by_name(name).ok_or_else(unknown)
 }
 
 #[compiled_here]
 impl Handler<api::ListCampaigns> for Campaigns {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListCampaigns,
-    ) -> Result<Vec<CampaignView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListCampaigns) -> Result<Vec<CampaignView>> {
         let state = caller.state_for(api::ListCampaigns::NEEDS).await?;
         let mut all: Vec<_> = state.campaigns().collect();
         all.sort_by_key(|(_, campaign)| (campaign.deadline, &campaign.name));
@@ -48,11 +44,7 @@ impl Handler<api::ListCampaigns> for Campaigns {
 
 #[compiled_here]
 impl Handler<api::ShowCampaign> for Campaigns {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowCampaign,
-    ) -> Result<CampaignView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowCampaign) -> Result<CampaignView> {
         let state = caller.state_for(api::ShowCampaign::NEEDS).await?;
         view::of(caller, &state, find_campaign(&state, &op.name)?.0).await
     }
@@ -60,11 +52,7 @@ impl Handler<api::ShowCampaign> for Campaigns {
 
 #[compiled_here]
 impl Handler<api::AddCampaign> for Campaigns {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::AddCampaign,
-    ) -> Result<CampaignView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddCampaign) -> Result<CampaignView> {
         let state = caller.state_for(api::AddCampaign::NEEDS).await?;
         save(caller, command(&state, CampaignId(caller.draw()?), op.body)?).await
     }
@@ -72,11 +60,7 @@ impl Handler<api::AddCampaign> for Campaigns {
 
 #[compiled_here]
 impl Handler<api::EditCampaign> for Campaigns {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::EditCampaign,
-    ) -> Result<CampaignView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EditCampaign) -> Result<CampaignView> {
         let state = caller.state_for(api::EditCampaign::NEEDS).await?;
         let renamed = op.body.name.as_deref().filter(|_| caller.is_repeated());
         let (id, _) = find_campaign(&state, renamed.map_or(&op.name, str::trim))?;
@@ -86,11 +70,7 @@ impl Handler<api::EditCampaign> for Campaigns {
 
 #[compiled_here]
 impl Handler<api::PreviewCampaign> for Campaigns {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::PreviewCampaign,
-    ) -> Result<CampaignView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::PreviewCampaign) -> Result<CampaignView> {
         let state = caller.state_for(api::PreviewCampaign::NEEDS).await?;
         let id = match &op.body.campaign {
             Some(name) => find_campaign(&state, name)?.0,
@@ -108,7 +88,7 @@ impl Handler<api::PreviewCampaign> for Campaigns {
 
 #[compiled_here]
 impl Handler<api::RemoveCampaign> for Campaigns {
-    async fn handle(&self, caller: &Caller, op: api::RemoveCampaign) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveCampaign) -> Result<()> {
         let state = caller.state_for(api::RemoveCampaign::NEEDS).await?;
         let (campaign, _) = find_campaign(&state, &op.name)?;
         caller.propose(RemoveCampaign { campaign }.into()).await
@@ -117,7 +97,7 @@ impl Handler<api::RemoveCampaign> for Campaigns {
 
 #[compiled_here]
 impl Handler<api::RemindCampaign> for Campaigns {
-    async fn handle(&self, caller: &Caller, op: api::RemindCampaign) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemindCampaign) -> Result<()> {
         let state = caller.state_for(api::RemindCampaign::NEEDS).await?;
         let command = RemindCampaign { campaign: find_campaign(&state, &op.name)?.0 }.into();
         caller.check(&state, &command)?;
@@ -126,12 +106,12 @@ impl Handler<api::RemindCampaign> for Campaigns {
     }
 }
 
-fn command(state: &State, id: CampaignId, spec: CampaignSpec) -> Result<PutCampaign, AdminError> {
+fn command(state: &State, id: CampaignId, spec: CampaignSpec) -> Result<PutCampaign> {
     let campaign = spec::apply(state, state.campaign(id).map(Arc::as_ref), spec)?;
     Ok(PutCampaign { id, campaign })
 }
 
-async fn save(caller: &Caller, command: PutCampaign) -> Result<CampaignView, AdminError> {
+async fn save(caller: &Caller, command: PutCampaign) -> Result<CampaignView> {
     let id = command.id;
     caller.propose(command.into()).await?;
     view::of(caller, &caller.state().await?, id).await

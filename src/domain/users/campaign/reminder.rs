@@ -3,14 +3,12 @@
 use std::time::Duration;
 
 use tokio::time::sleep;
-use watchword_admin_kit::AdminError;
-use watchword_admin_kit::LeaderTask;
 use watchword_admin_kit::mail::invitation::invitation_mail;
 use watchword_admin_kit::mail::reminder::{code_of, count_reminder};
 use watchword_admin_kit::mail::{concerns_all_mail, mail_obstacle};
-use watchword_base::compiled_here;
+use watchword_admin_kit::{LeaderTask, Result};
 use watchword_base::error_chain::chain;
-use watchword_base::{clock, log_throttle, random};
+use watchword_base::{clock, compiled_here, log_throttle, random};
 use watchword_core::command::ClaimReminder;
 use watchword_core::id::UserId;
 use watchword_core::provider::Medium;
@@ -36,7 +34,7 @@ impl LeaderTask for ReminderSender {
     const INTERVAL: Duration = LOOK;
     const FAILURE: &str = "cannot remind people; will retry";
 
-    async fn step(&mut self) -> Result<(), AdminError> {
+    async fn step(&mut self) -> Result<()> {
         if !is_search_due(self.searched) {
             return Ok(());
         }
@@ -51,7 +49,7 @@ impl LeaderTask for ReminderSender {
 }
 
 impl Campaigner {
-    async fn remind_invited_users(&self) -> Result<(), AdminError> {
+    async fn remind_invited_users(&self) -> Result<()> {
         let state = self.replica.cluster.state();
         if mail_obstacle(&state).is_some() {
             return Ok(());
@@ -65,7 +63,7 @@ impl Campaigner {
     }
 
     /// Claims the reminder of `user`, and sends it.
-    async fn remind(&self, user: UserId) -> Result<(), AdminError> {
+    async fn remind(&self, user: UserId) -> Result<()> {
         if !self.replica.leads() {
             return Ok(());
         }

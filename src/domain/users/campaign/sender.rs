@@ -7,10 +7,9 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use tokio::time::sleep;
-use watchword_admin_kit::LeaderTask;
 use watchword_admin_kit::mail::reminder::{code_of, count_reminder, open_code};
 use watchword_admin_kit::mail::{concerns_all_mail, mail_obstacle};
-use watchword_admin_kit::{AdminError, Replica};
+use watchword_admin_kit::{AdminError, LeaderTask, Replica, Result};
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, compiled_here, log_throttle, random};
 use watchword_cluster::off_thread;
@@ -77,7 +76,7 @@ impl LeaderTask for CampaignSender {
     const INTERVAL: Duration = LOOK;
     const FAILURE: &str = "cannot send campaign emails; will retry";
 
-    async fn step(&mut self) -> Result<(), AdminError> {
+    async fn step(&mut self) -> Result<()> {
         loop {
             if let Err(error) = self.campaigner.send_next(&mut self.backlog).await {
                 // It stays in this step, because a former leader still reports what it has sent.
@@ -100,7 +99,7 @@ impl Campaigner {
         Self { replica, deliveries }
     }
 
-    async fn send_next(&self, backlog: &mut Backlog) -> Result<(), AdminError> {
+    async fn send_next(&self, backlog: &mut Backlog) -> Result<()> {
         if !self.replica.leads() {
             // A former leader still reports what it has sent.
             backlog.queues.iter_mut().for_each(|queue| queue.due.clear());
@@ -118,7 +117,7 @@ impl Campaigner {
     }
 
     /// Finds the emails that are due, and records the progress of the campaigns whose day is over.
-    async fn search(&self, backlog: &mut Backlog) -> Result<(), AdminError> {
+    async fn search(&self, backlog: &mut Backlog) -> Result<()> {
         let state = self.replica.cluster.state();
         let now = clock::now().max(state.time());
         backlog.searched = Some(clock::now());
@@ -142,7 +141,7 @@ impl Campaigner {
     }
 
     /// Records the last results, claims the next emails and sends them.
-    async fn send_batch(&self, queue: &mut Queue) -> Result<(), AdminError> {
+    async fn send_batch(&self, queue: &mut Queue) -> Result<()> {
         let campaign = queue.campaign;
         let state = self.replica.with_data_key(self.replica.cluster.state())?;
         let now = clock::now().max(state.time());
@@ -156,7 +155,7 @@ impl Campaigner {
             return Ok(());
         }
         let claims = users.iter().map(|&user| Ok((user, self.new_code()?)));
-        let claims = claims.collect::<Result<_, AdminError>>()?;
+        let claims = claims.collect::<Result<_>>()?;
         let entry = TrackEmails { campaign, results: queue.results.clone(), claims };
         match self.replica.propose_alone(entry.into()).await {
             Ok(()) => queue.results.clear(),
@@ -181,11 +180,7 @@ impl Campaigner {
     }
 
     /// Sends a claimed email, and waits while no mail server works. `None`: it is no longer this node's to send.
-    async fn send(
-        &self,
-        campaign: CampaignId,
-        user: UserId,
-    ) -> Result<Option<EmailState>, AdminError> {
+    async fn send(&self, campaign: CampaignId, user: UserId) -> Result<Option<EmailState>> {
         loop {
             let state = self.replica.cluster.state();
             let now = clock::now().max(state.time());
@@ -213,7 +208,7 @@ impl Campaigner {
         }
     }
 
-    fn new_code(&self) -> Result<NewCode, AdminError> {
+    fn new_code(&self) -> Result<NewCode> {
         let seed = random::bytes()?;
         Ok(NewCode { digest: code_of(&self.replica.keys, &seed)?.1, seed })
     }
@@ -263,7 +258,7 @@ fn census(
 }
 
 /// Another leader or an administrator may have been quicker.
-pub(super) fn unless_overtaken(proposed: Result<(), AdminError>) -> Result<bool, AdminError> {
+pub(super) fn unless_overtaken(proposed: Result<()>) -> Result<bool> {
     match proposed {
         Ok(()) => Ok(true),
         Err(AdminError::Refused(Refusal::NoChange)) => Ok(false),

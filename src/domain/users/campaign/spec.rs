@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::user::end_date::day_start;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{CampaignGoal, CampaignSpec, MethodType};
 use watchword_base::clock;
 use watchword_base::date::Date;
@@ -15,11 +15,7 @@ use watchword_core::user::method_kind::MethodKind;
 use watchword_delivery::calendar;
 
 /// `old` with the changes of `spec`, or a new campaign.
-pub(super) fn apply(
-    state: &State,
-    old: Option<&Campaign>,
-    spec: CampaignSpec,
-) -> Result<Campaign, AdminError> {
+pub(super) fn apply(state: &State, old: Option<&Campaign>, spec: CampaignSpec) -> Result<Campaign> {
     let now = clock::now().max(state.time());
     let goal = goal(old.map(|it| &it.goal), &spec)?;
     let groups = groups(state, old, &spec)?;
@@ -34,10 +30,9 @@ pub(super) fn apply(
         return Err(AdminError::field("deadline", "the deadline must be in the future"));
     }
     let grace_clients = match spec.grace_applications {
-        Some(names) => names
-            .iter()
-            .map(|name| Ok(find_client(state, name)?.0))
-            .collect::<Result<_, AdminError>>()?,
+        Some(names) => {
+            names.iter().map(|name| Ok(find_client(state, name)?.0)).collect::<Result<_>>()?
+        }
         None => old
             .filter(|_| goal == Goal::Enrol)
             .map_or_else(Arc::default, |it| it.grace_clients.clone()),
@@ -58,11 +53,7 @@ pub(super) fn apply(
     })
 }
 
-fn groups(
-    state: &State,
-    old: Option<&Campaign>,
-    spec: &CampaignSpec,
-) -> Result<Arc<[Arc<str>]>, AdminError> {
+fn groups(state: &State, old: Option<&Campaign>, spec: &CampaignSpec) -> Result<Arc<[Arc<str>]>> {
     let named = |name: &String| {
         let group = state.group_by_name(name.trim()).map(|(_, group)| group.name.clone());
         group.ok_or_else(|| AdminError::field("groups", format!("group {name:?} does not exist")))
@@ -80,7 +71,7 @@ fn groups(
     }
 }
 
-fn goal(old: Option<&Goal>, spec: &CampaignSpec) -> Result<Goal, AdminError> {
+fn goal(old: Option<&Goal>, spec: &CampaignSpec) -> Result<Goal> {
     let word = spec.goal.or(old.map(CampaignGoal::from));
     let word = word.ok_or_else(|| AdminError::field("goal", "select a goal"))?;
     let kept = old.filter(|old| CampaignGoal::from(*old) == word);
@@ -123,7 +114,7 @@ fn goal(old: Option<&Goal>, spec: &CampaignSpec) -> Result<Goal, AdminError> {
 }
 
 /// The beginning of a day, or a moment in RFC 3339.
-fn time(state: &State, field: &str, text: &str) -> Result<Timestamp, AdminError> {
+fn time(state: &State, field: &str, text: &str) -> Result<Timestamp> {
     let moment = || {
         let time =
             humantime::parse_rfc3339(text).ok()?.duration_since(std::time::UNIX_EPOCH).ok()?;

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use watchword_admin_kit::search::cohort::{Cohort, cohorts};
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::{
     self as api, ApplicationLoss, CampaignProgress, CampaignState, CampaignTask, CampaignView,
     UserCampaign,
@@ -22,11 +22,7 @@ use watchword_delivery::calendar;
 use super::warning;
 
 /// The campaign `id` of `state`, with the users whom the caller may see.
-pub(super) async fn of(
-    caller: &Caller,
-    state: &State,
-    id: CampaignId,
-) -> Result<CampaignView, AdminError> {
+pub(super) async fn of(caller: &Caller, state: &State, id: CampaignId) -> Result<CampaignView> {
     let reach = state.reach(&caller.context.actor, api::ShowCampaign::NEEDS)?;
     let campaign = state.campaign(id).ok_or(Refusal::CampaignUnknown)?.clone();
     let index = caller.index.of(state);

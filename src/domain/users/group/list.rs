@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use watchword_admin_kit::find::find_source;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, GroupOrder, GroupQuery, GroupView, Page, page_size};
 use watchword_base::compiled_here;
 use watchword_cluster::off_thread;
@@ -21,11 +21,7 @@ use crate::search::group_count::count_by_group;
 
 #[compiled_here]
 impl Handler<api::ListGroups> for Groups {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListGroups,
-    ) -> Result<Page<GroupView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListGroups) -> Result<Page<GroupView>> {
         let query = op.query;
         let state = caller.state_for(api::ListGroups::NEEDS).await?;
         let reach = state.reach(&caller.context.actor, api::ListGroups::NEEDS)?;
@@ -42,7 +38,7 @@ impl Handler<api::ListGroups> for Groups {
 
 #[compiled_here]
 impl Handler<api::ShowGroup> for Groups {
-    async fn handle(&self, caller: &Caller, op: api::ShowGroup) -> Result<GroupView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowGroup) -> Result<GroupView> {
         let state = caller.state_for(api::ShowGroup::NEEDS).await?;
         check_visible(&state.reach(&caller.context.actor, api::ShowGroup::NEEDS)?, &op.name)?;
         group_view(caller, state, op.name.into()).await
@@ -50,17 +46,13 @@ impl Handler<api::ShowGroup> for Groups {
 }
 
 /// The group with this id, for a caller who has just changed it.
-pub(super) async fn group_by_id(caller: &Caller, id: GroupId) -> Result<GroupView, AdminError> {
+pub(super) async fn group_by_id(caller: &Caller, id: GroupId) -> Result<GroupView> {
     let state = caller.state().await?;
     let name = state.group(id).ok_or(Refusal::GroupUnknown)?.name.clone();
     group_view(caller, state, name).await
 }
 
-async fn group_view(
-    caller: &Caller,
-    state: State,
-    name: Arc<str>,
-) -> Result<GroupView, AdminError> {
+async fn group_view(caller: &Caller, state: State, name: Arc<str>) -> Result<GroupView> {
     let counts = count_by_group(caller, &state).await?;
     if state.group_by_name(&name).is_none() && !counts.contains_key(&name) {
         return Err(not_found(&name));

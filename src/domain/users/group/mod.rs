@@ -7,7 +7,7 @@ mod view;
 
 use std::sync::Arc;
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, GroupView, listed};
 use watchword_base::compiled_here;
 use watchword_core::command::{
@@ -23,7 +23,7 @@ use crate::Groups;
 
 #[compiled_here]
 impl Handler<api::AddGroup> for Groups {
-    async fn handle(&self, caller: &Caller, op: api::AddGroup) -> Result<GroupView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddGroup) -> Result<GroupView> {
         let (id, name) = (GroupId(caller.draw()?), new_name(&op.body)?);
         caller.state().await?;
         caller.propose(AddGroup { id, name, origin: None }.into()).await?;
@@ -33,21 +33,21 @@ impl Handler<api::AddGroup> for Groups {
 
 #[compiled_here]
 impl Handler<api::RenameGroup> for Groups {
-    async fn handle(&self, caller: &Caller, op: api::RenameGroup) -> Result<GroupView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RenameGroup) -> Result<GroupView> {
         let state = caller.state().await?;
         let (group, _) = group_to_change(caller, &state, api::RenameGroup::NEEDS, &op.name)?;
         caller.propose(RenameGroup { group, name: new_name(&op.body)? }.into()).await?;
         group_by_id(caller, group).await
     }
 
-    async fn recall(&self, caller: &Caller, op: api::RenameGroup) -> Result<GroupView, AdminError> {
+    async fn recall(&self, caller: &Caller, op: api::RenameGroup) -> Result<GroupView> {
         caller.call(self, api::ShowGroup { name: op.body.name.trim().to_owned() }).await
     }
 }
 
 #[compiled_here]
 impl Handler<api::RemoveGroup> for Groups {
-    async fn handle(&self, caller: &Caller, op: api::RemoveGroup) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveGroup) -> Result<()> {
         let state = caller.state().await?;
         let (id, group) = group_to_change(caller, &state, api::RemoveGroup::NEEDS, &op.name)?;
         match caller.propose(RemoveGroup { group: id }.into()).await {
@@ -64,21 +64,21 @@ impl Handler<api::RemoveGroup> for Groups {
 
 #[compiled_here]
 impl Handler<api::AddGroupMember> for Groups {
-    async fn handle(&self, caller: &Caller, op: api::AddGroupMember) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddGroupMember) -> Result<()> {
         change_membership(caller, &op.name, &op.user, Membership::Join).await
     }
 }
 
 #[compiled_here]
 impl Handler<api::RemoveGroupMember> for Groups {
-    async fn handle(&self, caller: &Caller, op: api::RemoveGroupMember) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveGroupMember) -> Result<()> {
         change_membership(caller, &op.name, &op.user, Membership::Leave).await
     }
 }
 
 #[compiled_here]
 impl Handler<api::EditGroupMembers> for Groups {
-    async fn handle(&self, caller: &Caller, op: api::EditGroupMembers) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EditGroupMembers) -> Result<()> {
         let api::GroupMembersEdit { add, remove } = &op.body;
         if add.len().max(remove.len()) > api::GROUP_MEMBER_EDITS_MAX {
             return Err(AdminError::invalid(format!(
@@ -117,7 +117,7 @@ async fn change_membership(
     group: &str,
     user: &str,
     membership: Membership,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     let state = caller.state().await?;
     let (group, record) = group_to_change(caller, &state, api::EditUser::NEEDS, group)?;
     let (id, user) = caller.find_visible(&state, api::EditUser::NEEDS, user)?;
@@ -139,7 +139,7 @@ fn group_to_change<'a>(
     state: &'a State,
     permission: api::Permission,
     name: &str,
-) -> Result<GroupEntry<'a>, AdminError> {
+) -> Result<GroupEntry<'a>> {
     state.check_permission(&caller.context.actor, permission, None)?;
     state.group_by_name(name).ok_or_else(|| not_found(name))
 }
@@ -177,7 +177,7 @@ fn places(state: &State, id: GroupId, group: &Group) -> Vec<String> {
     places
 }
 
-fn new_name(spec: &api::GroupSpec) -> Result<Arc<str>, AdminError> {
+fn new_name(spec: &api::GroupSpec) -> Result<Arc<str>> {
     match spec.name.trim() {
         "" => Err(AdminError::field("name", "enter a group name")),
         // No URL can have such a part.

@@ -2,7 +2,7 @@
 
 use watchword_admin_kit::directory::{find_entry, uuid};
 use watchword_admin_kit::find::find_source;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, DirectoryEntryKind, GroupLinkSpec, GroupSyncOutcome, GroupSyncReport,
     GroupSyncResult, GroupSyncSpec, GroupView,
@@ -24,11 +24,7 @@ const PICKED_MAX: usize = 1_000;
 
 #[compiled_here]
 impl Handler<api::SyncGroups> for Groups {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::SyncGroups,
-    ) -> Result<GroupSyncReport, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::SyncGroups) -> Result<GroupSyncReport> {
         let GroupSyncSpec { source: name, groups } = op.body;
         let state = caller.state_for(api::SyncGroups::NEEDS).await?;
         let (id, source) = find_source(&state, &name)?;
@@ -60,7 +56,7 @@ impl Handler<api::SyncGroups> for Groups {
 
 #[compiled_here]
 impl Handler<api::LinkGroup> for Groups {
-    async fn handle(&self, caller: &Caller, op: api::LinkGroup) -> Result<GroupView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::LinkGroup) -> Result<GroupView> {
         let GroupLinkSpec { source: name, group: typed } = op.body;
         let state = caller.state().await?;
         let (group, _) = group_to_change(caller, &state, api::LinkGroup::NEEDS, &op.name)?;
@@ -72,12 +68,12 @@ impl Handler<api::LinkGroup> for Groups {
         group_by_id(caller, group).await
     }
 
-    async fn recall(&self, caller: &Caller, op: api::LinkGroup) -> Result<GroupView, AdminError> {
+    async fn recall(&self, caller: &Caller, op: api::LinkGroup) -> Result<GroupView> {
         caller.call(self, api::ShowGroup { name: op.name }).await
     }
 }
 
-async fn sync_group(caller: &Caller, origin: GroupOrigin) -> Result<GroupSyncResult, AdminError> {
+async fn sync_group(caller: &Caller, origin: GroupOrigin) -> Result<GroupSyncResult> {
     let (id, dn) = (uuid(origin.object), origin.dn.to_string());
     let result = |outcome: GroupSyncOutcome, name: &str, namesake: Option<String>| {
         GroupSyncResult { outcome, name: name.to_owned(), id, dn, namesake }
@@ -108,7 +104,7 @@ async fn find_origin(
     state: &State,
     source: SourceId,
     typed: &str,
-) -> Result<GroupOrigin, AdminError> {
+) -> Result<GroupOrigin> {
     let record = state.source(source).ok_or(Refusal::SourceUnknown)?;
     let Some(directory) = record.directory() else {
         return find_scim_origin(state, source, typed.trim()).ok_or_else(|| {
@@ -126,12 +122,7 @@ async fn find_origin(
 }
 
 /// The id or the name of the group from whose members the rules of `source` fill `group`.
-fn group_of_rule(
-    caller: &Caller,
-    state: &State,
-    group: &str,
-    source: &str,
-) -> Result<String, AdminError> {
+fn group_of_rule(caller: &Caller, state: &State, group: &str, source: &str) -> Result<String> {
     let view = GroupViews::new(state, &caller.context.actor, None).of(group);
     let entry = view.convertible_to(source).ok_or_else(|| {
         let reason = format!(

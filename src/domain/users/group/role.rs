@@ -1,6 +1,6 @@
 //! The roles that a group gives to its members.
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, GroupView};
 use watchword_base::compiled_here;
 use watchword_core::Refusal;
@@ -14,11 +14,7 @@ use crate::role::parse_grant;
 
 #[compiled_here]
 impl Handler<api::AddGroupRole> for Groups {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::AddGroupRole,
-    ) -> Result<GroupView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddGroupRole) -> Result<GroupView> {
         let state = caller.state().await?;
         let (id, group) = group_to_change(caller, &state, api::AddGroupRole::NEEDS, &op.name)?;
         let new = parse_grant(&state, &op.body)?;
@@ -38,7 +34,7 @@ impl Handler<api::AddGroupRole> for Groups {
 
 #[compiled_here]
 impl Handler<api::RemoveGroupRole> for Groups {
-    async fn handle(&self, caller: &Caller, op: api::RemoveGroupRole) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveGroupRole) -> Result<()> {
         let state = caller.state().await?;
         let (id, group) = group_to_change(caller, &state, api::RemoveGroupRole::NEEDS, &op.name)?;
         let role = op.query.role.as_deref();

@@ -1,7 +1,7 @@
 //! Tells whether a user is still as an import has added them.
 
 use serde::{Deserialize, Serialize};
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_core::id::UserId;
 use watchword_core::sha256::sha256;
 use watchword_core::{Refusal, State};
@@ -18,7 +18,7 @@ pub struct Account {
 }
 
 impl Jobs {
-    pub(super) fn account_of(&self, state: &State, id: UserId) -> Result<Account, AdminError> {
+    pub(super) fn account_of(&self, state: &State, id: UserId) -> Result<Account> {
         let (user, digest) =
             state.user(id).zip(state.account_digest(id)).ok_or(Refusal::UserUnknown)?;
         let password = match &user.password {

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_admin_kit::caller::read_modify_write::guarded;
 use watchword_admin_kit::search::inventory::Activity;
 use watchword_api::MethodType;
@@ -113,7 +113,7 @@ impl Action {
         state: &State,
         (user, record): UserEntry<'_>,
         by: Arc<str>,
-    ) -> Result<Option<Plan>, AdminError> {
+    ) -> Result<Option<Plan>> {
         let now = clock::now().max(state.time());
         let undone_by = |command: Command, undo: Self| {
             Some(Plan::of(command, [Step::Change(user, UserStep::Act(undo))]))
@@ -274,7 +274,7 @@ fn remove_method(
     (user, record): UserEntry<'_>,
     device: DeviceId,
     rule: Removal,
-) -> Result<Option<Plan>, AdminError> {
+) -> Result<Option<Plan>> {
     // The user may have used or removed it since the job was prepared.
     if !rule.devices(state, &Activity::of(state), record).contains(&device) {
         return Ok(None);

@@ -7,7 +7,7 @@ use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::mail::check_can_mail;
 use watchword_admin_kit::search::inventory::Activity;
 use watchword_admin_kit::user::end_date::{end_date_text, parse_end_date};
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, BulkAction, BulkOptions, BulkSpec, JobOutcome, JobState, JobView, PAGE_MAX,
     UserFilter,
@@ -20,9 +20,9 @@ use watchword_core::user::User;
 
 use super::action::{Action, Removal};
 use super::requester::Requester;
-use super::run::is_about_row;
 use super::step::{Step, UserStep};
 use super::store::{Item, Work};
+use crate::user::import_row::is_about_row;
 use crate::user::profile_edit::ProfileEdit;
 use crate::{Jobs, Search};
 
@@ -39,11 +39,7 @@ enum Recipe {
 
 #[compiled_here]
 impl Handler<api::PrepareBulkAction> for Jobs {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::PrepareBulkAction,
-    ) -> Result<JobView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::PrepareBulkAction) -> Result<JobView> {
         let BulkSpec { action, group, users, filter, options } = op.body;
         let group = group.map(|group| group.trim().to_owned());
         let group = group.filter(|group| action.regroups() && !group.is_empty());
@@ -99,10 +95,7 @@ impl Handler<api::PrepareBulkAction> for Jobs {
 }
 
 /// The ids and names of all users whom the caller finds with this filter.
-async fn all_found(
-    caller: &Caller,
-    filter: UserFilter,
-) -> Result<Vec<(UserId, String)>, AdminError> {
+async fn all_found(caller: &Caller, filter: UserFilter) -> Result<Vec<(UserId, String)>> {
     let mut query = UserFilter { after: None, limit: Some(PAGE_MAX), count: false, ..filter };
     let mut found = Vec::new();
     loop {
@@ -124,7 +117,7 @@ impl Jobs {
         worker: &Caller,
         mut copy: State,
         items: &mut [Item],
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         for (place, item) in
             items.iter_mut().enumerate().filter(|(_, it)| it.row.outcome == JobOutcome::Waiting)
         {
@@ -158,7 +151,7 @@ impl Recipe {
         action: BulkAction,
         group: Option<String>,
         options: &BulkOptions,
-    ) -> Result<Self, AdminError> {
+    ) -> Result<Self> {
         if action.regroups() && group.is_none() {
             return Err(AdminError::field("group", "a group is required"));
         }
@@ -246,7 +239,7 @@ impl Recipe {
 }
 
 /// Refuses an option that `action` would ignore.
-fn check_used(action: BulkAction, options: &BulkOptions) -> Result<(), AdminError> {
+fn check_used(action: BulkAction, options: &BulkOptions) -> Result<()> {
     use BulkAction::{
         Block, Bypass, Exempt, Hold, Note, RemoveMethods, SetEndDate, Unblock, Unexempt,
     };
@@ -270,7 +263,7 @@ fn check_used(action: BulkAction, options: &BulkOptions) -> Result<(), AdminErro
 }
 
 /// The end of the last day in `options`. `None`: there is no end.
-fn end(state: &State, options: &BulkOptions) -> Result<Option<Timestamp>, AdminError> {
+fn end(state: &State, options: &BulkOptions) -> Result<Option<Timestamp>> {
     let date =
         options.until.as_deref().ok_or_else(|| AdminError::field("until", "enter an end date"))?;
     let end = parse_end_date(state, "until", date, None)?;
@@ -281,7 +274,7 @@ fn end(state: &State, options: &BulkOptions) -> Result<Option<Timestamp>, AdminE
     Ok(end)
 }
 
-fn removal(options: &BulkOptions) -> Result<Removal, AdminError> {
+fn removal(options: &BulkOptions) -> Result<Removal> {
     let BulkOptions { method, unused_days, outdated, including_last, .. } = *options;
     if method.is_none() && unused_days.is_none() && !outdated && !including_last {
         return Err(AdminError::field(

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_base::error_chain::chain;
 use watchword_cluster::off_thread;
 use watchword_keys::{Keyring, Owner, replace_private};
@@ -42,7 +42,7 @@ impl JobFiles {
     }
 
     /// Replaces the file of a job.
-    pub(super) async fn save(&self, job: SavedJob, items: Vec<Item>) -> Result<(), AdminError> {
+    pub(super) async fn save(&self, job: SavedJob, items: Vec<Item>) -> Result<()> {
         self.write(move |files| {
             let path = files.path(&job.id);
             let mut text = files.sealed(&Line::Job(Box::new(job)))?;
@@ -58,12 +58,7 @@ impl JobFiles {
 
     /// Appends the row at `place`. It is not synced: that would take longer than the change itself, and only
     /// a power cut can lose it.
-    pub(super) async fn append(
-        &self,
-        id: String,
-        place: usize,
-        item: &Item,
-    ) -> Result<(), AdminError> {
+    pub(super) async fn append(&self, id: String, place: usize, item: &Item) -> Result<()> {
         let line = Line::Rows(place, vec![item.for_file()]);
         self.write(move |files| {
             let text = files.sealed(&line)?;
@@ -124,7 +119,7 @@ impl JobFiles {
     async fn write(
         &self,
         work: impl FnOnce(&Self) -> io::Result<()> + Send + 'static,
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         let files = self.clone();
         let written = off_thread(move || {
             let _writing = files.writing.lock().unwrap_or_else(PoisonError::into_inner);

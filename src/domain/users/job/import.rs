@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use data_encoding::BASE64;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, ImportFile, ImportRow, JobField, JobOutcome, JobState, JobView};
 use watchword_base::compiled_here;
 use watchword_base::text::CodePages;
@@ -19,15 +19,14 @@ use watchword_import::{ATTRIBUTE_PREFIX, Reading, RowError, read_rows};
 
 use super::confirmation::{Confirmations, file_digest};
 use super::requester::Requester;
-use super::run::is_about_row;
-use super::step::{Step, UserStep, left, rehearse};
+use super::step::{Step, UserStep, left};
 use super::store::{Item, SharedJob, Work};
 use super::wait_briefly;
 use crate::Jobs;
 use crate::user::check_password_length;
 use crate::user::device::{holds, new_phone};
-use crate::user::import::{row_addition, user_of_row};
 use crate::user::import_diff::{RowDifferences, groups_of};
+use crate::user::import_row::{is_about_row, rehearse, row_addition, user_of_row};
 use crate::user::profile_edit::AttributeEdit;
 
 /// Rows of one file. Each is kept in memory.
@@ -66,7 +65,7 @@ struct Rehearsal {
 
 #[compiled_here]
 impl Handler<api::PrepareImport> for Jobs {
-    async fn handle(&self, caller: &Caller, op: api::PrepareImport) -> Result<JobView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::PrepareImport) -> Result<JobView> {
         let state = caller.state().await?;
         let overwrite = op.body.overwrite;
         let work = if overwrite { Work::OverwritingImport } else { Work::Import };
@@ -100,7 +99,7 @@ impl Handler<api::PrepareImport> for Jobs {
 }
 
 /// Blocks.
-fn read(file: &ImportFile) -> Result<Table, AdminError> {
+fn read(file: &ImportFile) -> Result<Table> {
     let bytes = BASE64.decode(file.table.as_bytes());
     let bytes = bytes.map_err(|_| AdminError::field("table", "the file is not base64-encoded"))?;
     let country = file.country.as_deref().map(str::parse::<api::Country>).transpose();
@@ -157,7 +156,7 @@ impl Jobs {
         job: SharedJob,
         mut rehearsal: Rehearsal,
         lines: Vec<Line>,
-    ) -> Result<JobState, AdminError> {
+    ) -> Result<JobState> {
         for Line { number, row, has_state } in lines {
             let items = match row {
                 Ok(row) => {
@@ -193,7 +192,7 @@ impl Jobs {
         line: u64,
         mut row: Box<ImportRow>,
         has_state: bool,
-    ) -> Result<Vec<Item>, AdminError> {
+    ) -> Result<Vec<Item>> {
         let name = FullName::canonical(&row.user.username)?;
         let Some(id) = user_of_row(&rehearsal.state, &row.user.username)? else {
             if rehearsal.is_update_only {
@@ -246,7 +245,7 @@ impl Jobs {
         worker: &Caller,
         rehearsal: &mut Rehearsal,
         item: &Item,
-    ) -> Result<Option<String>, AdminError> {
+    ) -> Result<Option<String>> {
         if item.steps.is_empty() {
             return Ok(None);
         }
@@ -265,7 +264,7 @@ async fn preview_addition(
     rehearsal: &mut Rehearsal,
     (line, name): (u64, &FullName),
     row: Box<ImportRow>,
-) -> Result<Item, AdminError> {
+) -> Result<Item> {
     let is_shared = rehearsal.new_names.contains(name.bare());
     // Hashing a password takes as long as a login, and shows nothing.
     let mut tried = ImportRow::clone(&row);
@@ -290,7 +289,7 @@ fn preview_update(
     (id, user): UserEntry<'_>,
     row: &ImportRow,
     RowDifferences { edit, aliases, phone }: RowDifferences,
-) -> Result<Item, AdminError> {
+) -> Result<Item> {
     let mut fields = Vec::new();
     for (name, text) in edit.texts() {
         fields.extend(text.map(|(before, after)| field(name, after.clone(), Some(before.clone()))));
@@ -333,7 +332,7 @@ fn ignored_cells(
     user: &User,
     row: &ImportRow,
     has_state: bool,
-) -> Result<Option<String>, AdminError> {
+) -> Result<Option<String>> {
     let mut ignored = Vec::new();
     if row.user.password.is_some() || row.user.password_hash.is_some() {
         ignored.push("password");

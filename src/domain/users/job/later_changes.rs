@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_cluster::{HistoryError, Order};
 use watchword_core::client::ExemptionScope;
 use watchword_core::command::DisputeChange;
@@ -31,7 +31,7 @@ pub struct LaterChanges {
 }
 
 impl Jobs {
-    pub(super) async fn later_changes(&self, job: &SharedJob) -> Result<LaterChanges, AdminError> {
+    pub(super) async fn later_changes(&self, job: &SharedJob) -> Result<LaterChanges> {
         let (first, mut later) = {
             let job = job.lock();
             (job.first_record, LaterChanges::watching(&job))
@@ -115,7 +115,7 @@ impl LaterChanges {
     }
 
     /// Rejects a step if somebody else has edited its part since the job was prepared.
-    pub fn check(&self, step: &Step) -> Result<(), AdminError> {
+    pub fn check(&self, step: &Step) -> Result<()> {
         let Some((user, part)) = self.watched_part(step) else { return Ok(()) };
         if !self.has_edited(user, part) {
             return Ok(());

@@ -33,7 +33,7 @@ use futures::future::join_all;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 use watchword_admin_kit::caller::peer::NodeTask;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Replica};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Replica, Result};
 use watchword_api::{self as api, JobList, JobRowFilter, JobState, JobView};
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
@@ -87,7 +87,7 @@ enum Order {
 
 #[compiled_here]
 impl Handler<api::ListJobs> for Jobs {
-    async fn handle(&self, caller: &Caller, _: api::ListJobs) -> Result<JobList, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListJobs) -> Result<JobList> {
         let state = caller.state_for(api::ListJobs::NEEDS).await?;
         let request = job_request(caller, None, Order::List)?;
         let (down, timeout) =
@@ -115,21 +115,21 @@ impl Handler<api::ListJobs> for Jobs {
 
 #[compiled_here]
 impl Handler<api::ShowJob> for Jobs {
-    async fn handle(&self, caller: &Caller, op: api::ShowJob) -> Result<JobView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowJob) -> Result<JobView> {
         order_job(self, caller, op.id, Order::Show(op.query)).await
     }
 }
 
 #[compiled_here]
 impl Handler<api::StartJob> for Jobs {
-    async fn handle(&self, caller: &Caller, op: api::StartJob) -> Result<JobView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::StartJob) -> Result<JobView> {
         order_job(self, caller, op.id, Order::Start { update: op.body.update }).await
     }
 }
 
 #[compiled_here]
 impl Handler<api::StopJob> for Jobs {
-    async fn handle(&self, caller: &Caller, op: api::StopJob) -> Result<JobView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::StopJob) -> Result<JobView> {
         order_job(self, caller, op.id, Order::Stop).await
     }
 
@@ -141,18 +141,13 @@ impl Handler<api::StopJob> for Jobs {
 
 #[compiled_here]
 impl Handler<api::UndoJob> for Jobs {
-    async fn handle(&self, caller: &Caller, op: api::UndoJob) -> Result<JobView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::UndoJob) -> Result<JobView> {
         order_job(self, caller, op.id, Order::Undo).await
     }
 }
 
 /// Passes an order to the node that has the job.
-async fn order_job(
-    jobs: &Jobs,
-    caller: &Caller,
-    id: String,
-    order: Order,
-) -> Result<JobView, AdminError> {
+async fn order_job(jobs: &Jobs, caller: &Caller, id: String, order: Order) -> Result<JobView> {
     let state = caller.state_for(Permission::HelpUsers).await?;
     let unknown = AdminError::NotFound { what: "job", name: id.clone() };
     let node = id.split_once('-').and_then(|(node, _)| node.parse::<NodeId>().ok());
@@ -162,11 +157,7 @@ async fn order_job(
     jobs_at(jobs, caller, node, job_request(caller, Some(id), order)?).await?.pop().ok_or(unknown)
 }
 
-fn job_request(
-    caller: &Caller,
-    id: Option<String>,
-    order: Order,
-) -> Result<JobRequest, AdminError> {
+fn job_request(caller: &Caller, id: Option<String>, order: Order) -> Result<JobRequest> {
     let (requester, from) =
         (Requester::of(&caller.context.actor)?, caller.context.from.to_string());
     Ok(JobRequest { requester, from, id, order })
@@ -177,7 +168,7 @@ async fn jobs_at(
     caller: &Caller,
     node: NodeId,
     request: JobRequest,
-) -> Result<Vec<JobView>, AdminError> {
+) -> Result<Vec<JobView>> {
     if node == caller.node() {
         return jobs.serve(caller, request).await;
     }
@@ -214,11 +205,7 @@ impl Jobs {
     /// Carries out a request about the jobs of this node, and returns those that it was about. A job
     /// that the requester may not see is treated as missing.
     #[compiled_here]
-    pub async fn serve(
-        &self,
-        admin: &Caller,
-        request: JobRequest,
-    ) -> Result<Vec<JobView>, AdminError> {
+    pub async fn serve(&self, admin: &Caller, request: JobRequest) -> Result<Vec<JobView>> {
         let JobRequest { requester, from, id, order } = request;
         let state = admin.state().await?;
         self.store.restore().await;
@@ -252,8 +239,8 @@ impl Jobs {
         &self,
         worker: &Caller,
         job: &SharedJob,
-        begin: impl FnOnce(&mut Job) -> Result<bool, AdminError>,
-    ) -> Result<(), AdminError> {
+        begin: impl FnOnce(&mut Job) -> Result<bool>,
+    ) -> Result<()> {
         let has_begun = begin(&mut job.lock())?;
         if has_begun {
             let (jobs, worker, shared) = (self.clone(), worker.clone(), job.clone());
@@ -270,7 +257,7 @@ impl Jobs {
         &self,
         job: &SharedJob,
         otherwise: JobState,
-        work: impl Future<Output = Result<JobState, AdminError>> + Send + 'static,
+        work: impl Future<Output = Result<JobState>> + Send + 'static,
     ) {
         let (job, store, stop) = (job.clone(), self.store.clone(), self.stop.clone());
         tokio::spawn(stop.run_until_cancelled_owned(async move {

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use watchword_admin_kit::freshness::Freshness;
-use watchword_admin_kit::{ActorContext, AdminError, Caller};
+use watchword_admin_kit::{ActorContext, Caller, Result};
 use watchword_core::Refusal;
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
@@ -22,7 +22,7 @@ pub(super) enum Requester {
 
 impl Requester {
     /// The requester behind an actor whose permission was just checked.
-    pub(super) fn of(actor: &Actor) -> Result<Self, AdminError> {
+    pub(super) fn of(actor: &Actor) -> Result<Self> {
         Ok(match *actor {
             Actor::Node(node) => Self::Node(node),
             Actor::Local { node, ref name } => Self::Local { node, name: name.to_string() },

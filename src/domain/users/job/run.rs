@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use watchword_admin_kit::mail::reminder::start_reminders;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::{BulkAction, JobOutcome, JobState};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
@@ -17,6 +17,7 @@ use super::Jobs;
 use super::later_changes::LaterChanges;
 use super::step::Step;
 use super::store::{Item, SharedJob, Work};
+use crate::user::import_row::is_about_row;
 
 /// Rows that are worked on at once. Their changes share the writes to the log.
 const ROWS_AT_ONCE: usize = 64;
@@ -58,11 +59,7 @@ impl Tries<'_> {
 
 impl Jobs {
     /// Carries out the rows that wait, and returns the state in which that leaves the job.
-    pub(super) async fn run_job(
-        &self,
-        worker: &Caller,
-        job: &SharedJob,
-    ) -> Result<JobState, AdminError> {
+    pub(super) async fn run_job(&self, worker: &Caller, job: &SharedJob) -> Result<JobState> {
         let (work, request, is_undo, length) = {
             let job = job.lock();
             (job.work.clone(), job.request, job.is_undo, job.items.len())
@@ -105,7 +102,7 @@ impl Jobs {
         run: &Run<'_>,
         place: usize,
         mut item: Item,
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         let ran = self.run_steps(&worker, run, place, &mut item).await;
         let saved = self.save_row(run, place, &item).await;
         if let Some(stored) = run.job.lock().items.get_mut(place) {
@@ -114,7 +111,7 @@ impl Jobs {
         ran.and(saved)
     }
 
-    async fn save_row(&self, run: &Run<'_>, place: usize, item: &Item) -> Result<(), AdminError> {
+    async fn save_row(&self, run: &Run<'_>, place: usize, item: &Item) -> Result<()> {
         let Some(files) = &self.store.files else { return Ok(()) };
         let id = run.job.lock().id.clone();
         files.append(id, place, item).await
@@ -126,7 +123,7 @@ impl Jobs {
         run: &Run<'_>,
         place: usize,
         item: &mut Item,
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         item.undo.resize_with(item.steps.len(), Vec::new);
         let (mut outcome, mut reasons) = (None, Vec::new());
         for (number, step) in item.steps.clone().iter().enumerate() {
@@ -166,7 +163,7 @@ impl Jobs {
         run: &Run<'_>,
         step: &Step,
         tries: &mut Tries<'_>,
-    ) -> Result<bool, AdminError> {
+    ) -> Result<bool> {
         let needs_turn = self.replica.cluster.look(|state| step.needs_turn(state));
         let _turn = if needs_turn { Some(run.turn.lock().await) } else { None };
         let since = clock::monotonic();
@@ -195,7 +192,7 @@ impl Jobs {
         run: &Run<'_>,
         step: &Step,
         tries: &mut Tries<'_>,
-    ) -> Result<bool, AdminError> {
+    ) -> Result<bool> {
         let state = worker.state().await?;
         if worker.context.is_repeated(&state) {
             return Ok(true);
@@ -229,7 +226,7 @@ impl Jobs {
 }
 
 /// Stops the job of somebody who has lost the right to it. Otherwise each row would be refused.
-fn check_worker(worker: &Caller, state: &State, work: &Work) -> Result<(), AdminError> {
+fn check_worker(worker: &Caller, state: &State, work: &Work) -> Result<()> {
     work.check(state, &worker.context.actor).map_err(|refusal| {
         let (name, needs) = (worker.caller_name(state), work.needs().name());
         AdminError::Conflict(match (refusal, &worker.context.actor) {
@@ -239,19 +236,6 @@ fn check_worker(worker: &Caller, state: &State, work: &Work) -> Result<(), Admin
             _ => format!("{name} no longer has the {needs} permission"),
         })
     })
-}
-
-/// Whether it concerns one row only, so that the job can go on with the others.
-pub(super) fn is_about_row(error: &AdminError) -> bool {
-    matches!(
-        error,
-        AdminError::Refused(_)
-            | AdminError::Invalid(_)
-            | AdminError::Conflict(_)
-            | AdminError::Name(_)
-            | AdminError::Hash(_)
-            | AdminError::NotFound { .. }
-    )
 }
 
 /// Whether the same step may succeed a little later.

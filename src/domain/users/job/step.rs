@@ -7,11 +7,10 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use watchword_admin_kit::caller::read_modify_write::guarded;
-use watchword_admin_kit::error::done;
 use watchword_admin_kit::group::name_check::check_group_names;
 use watchword_admin_kit::mail::invitation::{invitation_mail, usual_ms};
 use watchword_admin_kit::mail::reminder::code_of;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::ImportRow;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
@@ -28,13 +27,13 @@ use watchword_core::user::activation::CodeDigest;
 use watchword_core::user::device::Kind;
 use watchword_core::user::name_index::FullName;
 use watchword_core::user::reminder::CodeSeed;
-use watchword_core::{Command, Entry, Refusal, State};
+use watchword_core::{Command, Refusal, State};
 
 use super::Jobs;
 use super::account::Account;
 use super::action::{self, Action};
 use super::later_changes::LaterChanges;
-use crate::user::import::row_addition;
+use crate::user::import_row::{rehearse, row_addition};
 use crate::user::invitation::{OUTRANKS_MAIL, check_not_expired, check_usable};
 use crate::user::profile_edit::ProfileEdit;
 use crate::user::view;
@@ -133,7 +132,7 @@ impl Jobs {
         state: &State,
         step: &Step,
         later: &LaterChanges,
-    ) -> Result<Option<Plan>, AdminError> {
+    ) -> Result<Option<Plan>> {
         match *step {
             Step::Add { ref row, is_shared } => {
                 let command = row_addition(worker, state, ImportRow::clone(row), is_shared).await?;
@@ -164,7 +163,7 @@ impl Jobs {
         worker: &Caller,
         copy: &mut State,
         steps: &[Step],
-    ) -> Result<bool, AdminError> {
+    ) -> Result<bool> {
         let later = LaterChanges::default();
         let mut has_changed = false;
         for step in steps {
@@ -178,7 +177,7 @@ impl Jobs {
         Ok(has_changed)
     }
 
-    fn plan_addition(&self, state: &State, command: Command) -> Result<Plan, AdminError> {
+    fn plan_addition(&self, state: &State, command: Command) -> Result<Plan> {
         let Command::AddUser(added) = &command else { return Err(AdminError::UnexpectedResult) };
         let mut after = state.clone();
         rehearse(&mut after, command.clone())?;
@@ -197,11 +196,11 @@ impl Jobs {
         (user, record): UserEntry<'_>,
         step: &UserStep,
         later: &LaterChanges,
-    ) -> Result<Option<Plan>, AdminError> {
+    ) -> Result<Option<Plan>> {
         let now = clock::now().max(state.time());
         let if_unchanged = |command: Command| guarded(RecordVersion::user(state, user), command);
         let undoing = |step: UserStep| [Step::Change(user, step)];
-        let held = |names: &[String], is_held: bool| -> Result<Vec<FullName>, AdminError> {
+        let held = |names: &[String], is_held: bool| -> Result<Vec<FullName>> {
             let names = names.iter().map(|name| FullName::canonical(name));
             let mut names = names.collect::<Result<Vec<_>, _>>()?;
             names.retain(|name| record.names.contains(name) == is_held);
@@ -320,7 +319,7 @@ impl Jobs {
         state: &State,
         (user, record): UserEntry<'_>,
         has_earlier: bool,
-    ) -> Result<Plan, AdminError> {
+    ) -> Result<Plan> {
         if !record.enabled {
             return Err(left("the user is disabled"));
         }
@@ -354,7 +353,7 @@ impl Jobs {
         state: &State,
         command: Command,
         invitation: &NewInvitation,
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         let mut after = state.clone();
         rehearse(&mut after, command)?;
         let mail = invitation_mail(&after, invitation.user, &invitation.code, false, after.time());
@@ -362,11 +361,6 @@ impl Jobs {
         let sent = self.deliveries.send(&carriers, &mail, MAIL_TIMEOUT).await;
         sent.map(drop).map_err(|error| left(&format!("cannot send the email: {}", chain(&error))))
     }
-}
-
-/// Applies a command to a copy of the state.
-pub(super) fn rehearse(copy: &mut State, command: Command) -> Result<(), AdminError> {
-    done(copy.apply(u64::MAX, &Entry { time: clock::now(), command }))
 }
 
 /// The reason for which a user is left out.

@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::{
     BulkAction, JOB_PAGE_ROWS, JobCounts, JobOutcome, JobRow, JobRowFilter, JobState, JobView,
 };
@@ -120,7 +120,7 @@ impl Jobs {
         caller: &Caller,
         state: &State,
         work: Work,
-    ) -> Result<SharedJob, AdminError> {
+    ) -> Result<SharedJob> {
         self.store.restore().await;
         let owner = Requester::of(&caller.context.actor)?.owner();
         let job = SharedJob(Arc::new(Mutex::new(Job {
@@ -187,7 +187,7 @@ impl JobStore {
     }
 
     /// Writes a job that has started to its file.
-    pub(super) async fn save(&self, job: &SharedJob) -> Result<(), AdminError> {
+    pub(super) async fn save(&self, job: &SharedJob) -> Result<()> {
         let Some(files) = &self.files else { return Ok(()) };
         let (saved, items) = {
             let job = job.lock();
@@ -297,7 +297,7 @@ impl Job {
     }
 
     /// Starts or continues it. Returns whether a task must run it: a second click does nothing.
-    pub(super) fn start(&mut self, update: bool) -> Result<bool, AdminError> {
+    pub(super) fn start(&mut self, update: bool) -> Result<bool> {
         match self.state {
             JobState::Preparing => return Err(conflict("the preview is not complete yet")),
             JobState::Cancelled => return Err(conflict("this job was cancelled")),
@@ -322,7 +322,7 @@ impl Job {
     }
 
     /// Turns it into its own undoing. Returns whether a task must run it.
-    pub(super) fn undo(&mut self) -> Result<bool, AdminError> {
+    pub(super) fn undo(&mut self) -> Result<bool> {
         if self.is_undo {
             return Ok(false);
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use watchword_admin_kit::history::attempt::refused_event;
 use watchword_admin_kit::history::wait_time;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, ConfirmationState, ConfirmationView, ReasonCode};
 use watchword_auth::{ApiLogin, LoginInput, LoginStatus, OpenLogin};
 use watchword_base::clock::rfc3339;
@@ -24,7 +24,7 @@ impl Handler<api::RequestConfirmation> for SignIns {
         &self,
         caller: &Caller,
         op: api::RequestConfirmation,
-    ) -> Result<ConfirmationView, AdminError> {
+    ) -> Result<ConfirmationView> {
         let spec = op.body;
         let client = program(caller)?;
         covers_login(caller, &spec.username)?;
@@ -53,7 +53,7 @@ impl Handler<api::RequestConfirmation> for SignIns {
         caller: &Caller,
         _op: api::RequestConfirmation,
         kept: ConfirmationView,
-    ) -> Result<ConfirmationView, AdminError> {
+    ) -> Result<ConfirmationView> {
         refreshed_event(caller, Asker::Event(program(caller)?), kept).await
     }
 
@@ -65,11 +65,7 @@ impl Handler<api::RequestConfirmation> for SignIns {
 /// The state of a confirmation. Waits for an open one.
 #[compiled_here]
 impl Handler<api::ShowConfirmation> for SignIns {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowConfirmation,
-    ) -> Result<ConfirmationView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowConfirmation) -> Result<ConfirmationView> {
         let id = op.id.as_str();
         let asker = Asker::Event(program(caller)?);
         known_event(caller, asker, awaited(caller, asker, id, wait_time(op.query.wait)).await?, id)
@@ -82,7 +78,7 @@ impl Handler<api::CancelConfirmation> for SignIns {
         &self,
         caller: &Caller,
         op: api::CancelConfirmation,
-    ) -> Result<ConfirmationView, AdminError> {
+    ) -> Result<ConfirmationView> {
         let id = op.id.as_str();
         let asker = Asker::Event(program(caller)?);
         known_event(caller, asker, caller.logins.api().cancel(asker, id).await?, id)
@@ -96,7 +92,7 @@ pub(crate) async fn awaited(
     asker: Asker,
     id: &str,
     timeout: Duration,
-) -> Result<Option<LoginStatus>, AdminError> {
+) -> Result<Option<LoginStatus>> {
     let sign_ins = caller.side().api();
     let standing = sign_ins.login_status(asker, id, timeout);
     Ok(match caller.stop.run_until_cancelled(standing).await {
@@ -109,7 +105,7 @@ pub(super) async fn refreshed_event(
     caller: &Caller,
     asker: Asker,
     kept: ConfirmationView,
-) -> Result<ConfirmationView, AdminError> {
+) -> Result<ConfirmationView> {
     let decided = decided_since(caller, asker, kept.id.as_deref()).await?;
     Ok(decided.map_or(kept, |status| shown_event(caller, asker, &status)))
 }
@@ -119,7 +115,7 @@ fn known_event(
     asker: Asker,
     standing: Option<LoginStatus>,
     id: &str,
-) -> Result<ConfirmationView, AdminError> {
+) -> Result<ConfirmationView> {
     Ok(shown_event(caller, asker, &known(caller, standing, ("confirmation", id))?))
 }
 

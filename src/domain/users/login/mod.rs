@@ -11,7 +11,7 @@ use std::time::Duration;
 use smol_str::SmolStr;
 use watchword_admin_kit::find::find_user;
 use watchword_admin_kit::history::{refusal_advice, wait_time};
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{
     self as api, LoginState, LoginStep, LoginView, PasskeyRequest, PasskeySignature, ReasonCode,
 };
@@ -51,7 +51,7 @@ pub(crate) fn passkey_answer(signed: PasskeySignature) -> PasskeyAnswer {
 }
 
 /// A text for the user. The app signs what it shows, so the text is made plain before it is stored.
-pub(crate) fn checked_text(text: &str) -> Result<SmolStr, AdminError> {
+pub(crate) fn checked_text(text: &str) -> Result<SmolStr> {
     match text.trim() {
         text if text.len() <= TEXT_BYTES_MAX && !text.chars().any(char::is_control) => {
             Ok(SmolStr::new(plain(text)))
@@ -65,11 +65,7 @@ pub(crate) fn checked_text(text: &str) -> Result<SmolStr, AdminError> {
 
 #[compiled_here]
 impl Handler<api::Authenticate> for SignIns {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::Authenticate,
-    ) -> Result<LoginView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::Authenticate) -> Result<LoginView> {
         let spec = op.body;
         let client = program(caller)?;
         covers_login(caller, &spec.username)?;
@@ -106,7 +102,7 @@ impl Handler<api::Authenticate> for SignIns {
         caller: &Caller,
         _op: api::Authenticate,
         kept: LoginView,
-    ) -> Result<LoginView, AdminError> {
+    ) -> Result<LoginView> {
         refreshed_login(caller, kept).await
     }
 
@@ -118,11 +114,7 @@ impl Handler<api::Authenticate> for SignIns {
 /// The state of a login. Waits for an open one.
 #[compiled_here]
 impl Handler<api::ShowAuthentication> for SignIns {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowAuthentication,
-    ) -> Result<LoginView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowAuthentication) -> Result<LoginView> {
         let id = op.id.as_str();
         let asker = Asker::Client(program(caller)?);
         shown(caller, awaited(caller, asker, id, wait_time(op.query.wait)).await?, id)
@@ -135,11 +127,7 @@ impl Handler<api::ShowAuthentication> for SignIns {
 
 #[compiled_here]
 impl Handler<api::AnswerAuthentication> for SignIns {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::AnswerAuthentication,
-    ) -> Result<LoginView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AnswerAuthentication) -> Result<LoginView> {
         let (id, answer) = (op.id.as_str(), op.body);
         let asker = Asker::Client(program(caller)?);
         // Another key of the same program may have begun the login, and may cover more users.
@@ -169,7 +157,7 @@ impl Handler<api::AnswerAuthentication> for SignIns {
         caller: &Caller,
         _op: api::AnswerAuthentication,
         kept: LoginView,
-    ) -> Result<LoginView, AdminError> {
+    ) -> Result<LoginView> {
         refreshed_login(caller, kept).await
     }
 
@@ -180,11 +168,7 @@ impl Handler<api::AnswerAuthentication> for SignIns {
 
 #[compiled_here]
 impl Handler<api::CancelAuthentication> for SignIns {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::CancelAuthentication,
-    ) -> Result<LoginView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::CancelAuthentication) -> Result<LoginView> {
         let id = op.id.as_str();
         let asker = Asker::Client(program(caller)?);
         shown(caller, caller.side().api().cancel(asker, id).await?, id)
@@ -197,7 +181,7 @@ impl Handler<api::CancelAuthentication> for SignIns {
 
 /// Refuses a password that nobody would check, and a missing one. That is the program's mistake,
 /// so it must not count against the user.
-fn check_password(caller: &Caller, client: ClientId, is_there: bool) -> Result<(), AdminError> {
+fn check_password(caller: &Caller, client: ClientId, is_there: bool) -> Result<()> {
     let is_checked_here =
         |state: &State| Some(state.client(client)?.policy.first_factor != FirstFactor::None);
     let reason = match (caller.side().look(is_checked_here), is_there) {
@@ -221,7 +205,7 @@ pub(crate) async fn go_on(
     name: Option<&str>,
     (typed, passkey): (LoginInput, Option<PasskeySignature>),
     timeout: Duration,
-) -> Result<Option<LoginStatus>, AdminError> {
+) -> Result<Option<LoginStatus>> {
     let Some(name) = name else {
         return Ok(Some(caller.logins.api().begin_api_login(login, typed).await?));
     };
@@ -237,7 +221,7 @@ pub(crate) fn known(
     caller: &Caller,
     standing: Option<LoginStatus>,
     (what, id): (&'static str, &str),
-) -> Result<LoginStatus, AdminError> {
+) -> Result<LoginStatus> {
     let unknown = || AdminError::NotFound { what, name: id.to_owned() };
     let standing = standing.ok_or_else(unknown)?;
     let (LoginStatus::Accepted { attempt, .. } | LoginStatus::Refused { attempt, .. }) = &standing
@@ -252,7 +236,7 @@ pub(crate) fn known(
     Ok(standing)
 }
 
-async fn refreshed_login(caller: &Caller, kept: LoginView) -> Result<LoginView, AdminError> {
+async fn refreshed_login(caller: &Caller, kept: LoginView) -> Result<LoginView> {
     let decided =
         decided_since(caller, Asker::Client(program(caller)?), kept.id.as_deref()).await?;
     Ok(decided.map_or(kept, |status| program_view(caller, &status)))
@@ -264,7 +248,7 @@ async fn decided_since(
     caller: &Caller,
     asker: Asker,
     id: Option<&str>,
-) -> Result<Option<LoginStatus>, AdminError> {
+) -> Result<Option<LoginStatus>> {
     let Some(id) = id else { return Ok(None) };
     let status = caller.logins.api().login_status(asker, id, Duration::ZERO).await?;
     Ok(status.filter(|status| {
@@ -276,7 +260,7 @@ async fn decided_since(
 }
 
 /// The client that asks.
-pub(crate) fn program(caller: &Caller) -> Result<ClientId, AdminError> {
+pub(crate) fn program(caller: &Caller) -> Result<ClientId> {
     match caller.context.actor {
         Actor::Application { client, .. } => Ok(client),
         _ => Err(AdminError::invalid(
@@ -288,7 +272,7 @@ pub(crate) fn program(caller: &Caller) -> Result<ClientId, AdminError> {
 
 /// Refuses a user whom the caller's key does not cover. An unknown user is refused like any
 /// other, so that nobody learns who exists.
-pub(crate) fn covers_login(caller: &Caller, username: &str) -> Result<(), AdminError> {
+pub(crate) fn covers_login(caller: &Caller, username: &str) -> Result<()> {
     caller.cluster.look(|state| match find_user(state, username) {
         Ok((user, _)) => {
             Ok(state.check_permission(&caller.context.actor, Permission::LogUsersIn, Some(user))?)
@@ -304,11 +288,7 @@ pub(crate) fn may_see_reasons(caller: &Caller) -> bool {
     caller.allow(Permission::SeeLogins).is_ok()
 }
 
-fn shown(
-    caller: &Caller,
-    standing: Option<LoginStatus>,
-    id: &str,
-) -> Result<LoginView, AdminError> {
+fn shown(caller: &Caller, standing: Option<LoginStatus>, id: &str) -> Result<LoginView> {
     Ok(program_view(caller, &known(caller, standing, ("sign-in", id))?))
 }
 

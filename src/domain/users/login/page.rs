@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{Caller, Result};
 use watchword_api::{LoginCause, LoginView, MethodNeed, PageProgress, PageStep, PasskeySignature};
 use watchword_auth::{
     ApiLogin, LoginInput, LoginStatus, PageAction, PageRequest, PageStatus, Requirement, Ticket,
@@ -40,7 +40,7 @@ pub(crate) async fn page_step(
     login: &ApiLogin,
     ticket: Option<Ticket>,
     input: PageInput,
-) -> Result<(RequestId, PageStatus), AdminError> {
+) -> Result<(RequestId, PageStatus)> {
     let login = &ApiLogin { id: id_of_step(caller, login, &input)?, ..login.clone() };
     let PageInput { step, question, typed, passkey, begins, timeout } = input;
     let (action, question) = match step.ask.as_deref().and_then(Way::parse) {
@@ -62,11 +62,7 @@ pub(crate) async fn page_step(
 /// Equal for all copies of a form, at any node. It does not depend on the question, because the
 /// answer to the first copy may have changed that. Nor does it on a signature: a passkey that is
 /// asked twice signs twice.
-fn id_of_step(
-    caller: &Caller,
-    login: &ApiLogin,
-    input: &PageInput,
-) -> Result<RequestId, AdminError> {
+fn id_of_step(caller: &Caller, login: &ApiLogin, input: &PageInput) -> Result<RequestId> {
     let PageInput { step, typed, .. } = input;
     if step.key.is_empty() {
         return Ok(login.id);

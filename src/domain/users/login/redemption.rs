@@ -2,7 +2,7 @@
 //! login that completes each.
 
 use watchword_admin_kit::error::done;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, ChoicesView, PORTAL_PAGE};
 use watchword_base::compiled_here;
 use watchword_core::client::FirstFactor;
@@ -22,11 +22,7 @@ use crate::SignIns;
 
 #[compiled_here]
 impl Handler<api::ShowChoices> for SignIns {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowChoices,
-    ) -> Result<ChoicesView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowChoices) -> Result<ChoicesView> {
         let (client, state) = (program(caller)?, caller.state().await?);
         let api::ChoicesQuery { username, sign_in } = op.query;
         covers_login(caller, &username)?;
@@ -61,11 +57,7 @@ impl Handler<api::ShowChoices> for SignIns {
 
 #[compiled_here]
 impl Handler<api::RedeemAuthentication> for SignIns {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::RedeemAuthentication,
-    ) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RedeemAuthentication) -> Result<()> {
         let (spec, client, state) = (op.body, program(caller)?, caller.state().await?);
         covers_login(caller, &spec.username)?;
         if spec.sign_in.is_empty() {

@@ -6,7 +6,7 @@ use data_encoding::BASE64;
 use watchword_admin_kit::caller::test_record::tested_name;
 use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::history::refusal_advice::advice_at;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, ClientType, TestLogin, TestOutcome, TestReport, listed};
 use watchword_auth::{BindOutcome, BindRequest, Credential, Outcome, Request, Requester, Trace};
 use watchword_base::compiled_here;
@@ -26,7 +26,7 @@ const WEB_LIMIT: &str = "web application: this test checks the policy without a 
 
 #[compiled_here]
 impl Handler<api::TryLogin> for SignIns {
-    async fn handle(&self, caller: &Caller, op: api::TryLogin) -> Result<TestReport, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::TryLogin) -> Result<TestReport> {
         let login = op.body;
         // Wrong passwords lock the user.
         let state = caller.state_for(api::TryLogin::NEEDS).await?;
@@ -123,7 +123,7 @@ async fn try_bind(
     client: ClientId,
     revision: u64,
     login: TestLogin,
-) -> Result<TestReport, AdminError> {
+) -> Result<TestReport> {
     if login.username.is_empty() || login.credential.is_empty() {
         let why = "an LDAP bind requires a username and a password";
         return Err(AdminError::invalid(why));

@@ -8,7 +8,7 @@ use std::time::Duration;
 use smol_str::SmolStr;
 use watchword_admin_kit::history::attempt::refused_event;
 use watchword_admin_kit::history::wait_time;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, ConfirmationState, ConfirmationView, VerificationMethod};
 use watchword_auth::{ApiLogin, LoginInput, LoginStatus, UserAction, UserAnswer};
 use watchword_base::{clock, compiled_here};
@@ -29,11 +29,7 @@ use crate::SignIns;
 /// a number to the caller, which the app asks for.
 #[compiled_here]
 impl Handler<api::VerifyCaller> for SignIns {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::VerifyCaller,
-    ) -> Result<ConfirmationView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::VerifyCaller) -> Result<ConfirmationView> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::VerifyCaller::NEEDS, &op.user)?;
         let asker: String = caller.caller_name(&state).chars().take(48).collect();
@@ -54,7 +50,7 @@ impl Handler<api::VerifyCaller> for SignIns {
         caller: &Caller,
         _op: api::VerifyCaller,
         kept: ConfirmationView,
-    ) -> Result<ConfirmationView, AdminError> {
+    ) -> Result<ConfirmationView> {
         refreshed_event(caller, Asker::Event(CONSOLE), kept).await
     }
 
@@ -65,11 +61,7 @@ impl Handler<api::VerifyCaller> for SignIns {
 
 #[compiled_here]
 impl Handler<api::VerifyByMethod> for SignIns {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::VerifyByMethod,
-    ) -> Result<ConfirmationView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::VerifyByMethod) -> Result<ConfirmationView> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::VerifyByMethod::NEEDS, &op.user)?;
         let any_note = NoteVerification { user, result: "".into(), first_attempt: None };
@@ -123,7 +115,7 @@ impl Handler<api::VerifyByMethod> for SignIns {
         caller: &Caller,
         _op: api::VerifyByMethod,
         kept: ConfirmationView,
-    ) -> Result<ConfirmationView, AdminError> {
+    ) -> Result<ConfirmationView> {
         refreshed_event(caller, Asker::HelpDesk, kept).await
     }
 
@@ -135,11 +127,7 @@ impl Handler<api::VerifyByMethod> for SignIns {
 /// The state of a verification. Waits for the user.
 #[compiled_here]
 impl Handler<api::ShowVerification> for SignIns {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowVerification,
-    ) -> Result<ConfirmationView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowVerification) -> Result<ConfirmationView> {
         let id = op.id.as_str();
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::ShowVerification::NEEDS, &op.user)?;
@@ -149,12 +137,7 @@ impl Handler<api::ShowVerification> for SignIns {
     }
 }
 
-fn verification(
-    caller: &Caller,
-    state: &State,
-    asker: Asker,
-    user: UserId,
-) -> Result<ApiLogin, AdminError> {
+fn verification(caller: &Caller, state: &State, asker: Asker, user: UserId) -> Result<ApiLogin> {
     Ok(ApiLogin {
         asker,
         id: RequestId(caller.draw()?),
@@ -172,7 +155,7 @@ fn check_no_other_desk(
     state: &State,
     user: UserId,
     request: RequestId,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     let (actor, now) = (&caller.context.actor, clock::now().max(state.time()));
     let is_own = state.help_call(user, now).is_some_and(|call| {
         call.check == CallerCheck::Method && state.issuer(actor) == Some(call.helper)

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use watchword_admin_kit::mail::Reader;
 use watchword_admin_kit::mail::invitation::{InvitationLetter, Occasion, usual_ms};
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, Advice, MAIL_KINDS, MailView, PORTAL_PAGE, Remedy};
 use watchword_auth::{fraud_letter, refusal_letter};
 use watchword_base::{clock, compiled_here};
@@ -32,7 +32,7 @@ const USERS_SEARCHED: usize = 10_000;
 
 #[compiled_here]
 impl Handler<api::PreviewMail> for Emails {
-    async fn handle(&self, caller: &Caller, op: api::PreviewMail) -> Result<MailView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::PreviewMail) -> Result<MailView> {
         let state = caller.state_for(api::PreviewMail::NEEDS).await?;
         let (settings, now) = (state.settings(), clock::now());
         let named = op.query.user.as_deref();

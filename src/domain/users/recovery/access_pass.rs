@@ -1,6 +1,6 @@
 //! Issues and revokes temporary access passes. The state keeps only a digest of the code.
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, AccessPassSpec, IssuedAccessPass};
 use watchword_auth::in_groups;
 use watchword_base::clock::rfc3339;
@@ -17,11 +17,7 @@ use crate::Recovery;
 
 #[compiled_here]
 impl Handler<api::IssueAccessPass> for Recovery {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::IssueAccessPass,
-    ) -> Result<IssuedAccessPass, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::IssueAccessPass) -> Result<IssuedAccessPass> {
         let state = caller.state().await?;
         let (user, record) = caller.find_visible(&state, api::IssueAccessPass::NEEDS, &op.user)?;
         let AccessPassSpec { reason, seconds, uses } = op.body;
@@ -56,7 +52,7 @@ impl Handler<api::IssueAccessPass> for Recovery {
 
 #[compiled_here]
 impl Handler<api::RevokeAccessPass> for Recovery {
-    async fn handle(&self, caller: &Caller, op: api::RevokeAccessPass) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RevokeAccessPass) -> Result<()> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::RevokeAccessPass::NEEDS, &op.user)?;
         caller.propose(RevokeAccessPass { user }.into()).await

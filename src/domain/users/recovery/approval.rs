@@ -1,6 +1,6 @@
 //! A caller who has lost everything: one administrator requests the recovery, and another approves it.
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, AlertCode, AlertView, HelpCallView};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
@@ -17,11 +17,7 @@ use crate::Recovery;
 
 #[compiled_here]
 impl Handler<api::RequestRecovery> for Recovery {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::RequestRecovery,
-    ) -> Result<HelpCallView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RequestRecovery) -> Result<HelpCallView> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::RequestRecovery::NEEDS, &op.user)?;
         caller.propose(RequestRecovery { user, reason: op.body.reason.into() }.into()).await?;
@@ -31,7 +27,7 @@ impl Handler<api::RequestRecovery> for Recovery {
 
 #[compiled_here]
 impl Handler<api::ApproveRecovery> for Recovery {
-    async fn handle(&self, caller: &Caller, op: api::ApproveRecovery) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ApproveRecovery) -> Result<()> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::ApproveRecovery::NEEDS, &op.user)?;
         let call = state.help_call(user, now(&state));
@@ -43,11 +39,7 @@ impl Handler<api::ApproveRecovery> for Recovery {
 
 #[compiled_here]
 impl Handler<api::ListRecoveries> for Recovery {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListRecoveries,
-    ) -> Result<Vec<HelpCallView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListRecoveries) -> Result<Vec<HelpCallView>> {
         let state = caller.state_for(api::ListRecoveries::NEEDS).await?;
         let visible = state.help_calls(now(&state)).filter(|(user, call)| {
             matches!(call.check, CallerCheck::Approval { .. })

@@ -1,7 +1,7 @@
 //! The check of a caller: begins one by passkey, ends any, and shows it. The other methods are in
 //! `login/verification.rs`.
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, CallerCheckKind, HelpCallView};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
@@ -20,11 +20,7 @@ const VERIFY_PAGE: &str = "verify";
 
 #[compiled_here]
 impl Handler<api::VerifyByPasskey> for Recovery {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::VerifyByPasskey,
-    ) -> Result<HelpCallView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::VerifyByPasskey) -> Result<HelpCallView> {
         let state = caller.state().await?;
         let (user, record) = caller.find_visible(&state, api::VerifyByPasskey::NEEDS, &op.user)?;
         if !state.settings().is_portal_open(record) {
@@ -48,7 +44,7 @@ fn no_passkey_check(why: &str) -> AdminError {
 
 #[compiled_here]
 impl Handler<api::EndRecovery> for Recovery {
-    async fn handle(&self, caller: &Caller, op: api::EndRecovery) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EndRecovery) -> Result<()> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::EndRecovery::NEEDS, &op.user)?;
         caller.propose(EndCall { user }.into()).await
@@ -56,7 +52,7 @@ impl Handler<api::EndRecovery> for Recovery {
 }
 
 /// The check that this request has begun, unless another administrator has replaced it.
-pub(super) async fn begun_call(caller: &Caller, user: UserId) -> Result<HelpCallView, AdminError> {
+pub(super) async fn begun_call(caller: &Caller, user: UserId) -> Result<HelpCallView> {
     let state = caller.state().await?;
     let call = state.help_call(user, now(&state)).map(|it| call_view(caller, &state, user, it));
     Ok(call.filter(|call| call.is_own).ok_or(Refusal::HelpCallUnknown)?)

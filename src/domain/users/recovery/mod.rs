@@ -5,7 +5,7 @@ pub mod approval;
 mod help_call;
 
 use watchword_admin_kit::history::wait_time;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, AccessPassView, PORTAL_PAGE, RecoveryView};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
@@ -20,11 +20,7 @@ use crate::Recovery;
 /// Waits while the check of a caller is pending.
 #[compiled_here]
 impl Handler<api::ShowRecovery> for Recovery {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowRecovery,
-    ) -> Result<RecoveryView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowRecovery) -> Result<RecoveryView> {
         let state = caller.state().await?;
         let (user, record) = caller.find_visible(&state, api::ShowRecovery::NEEDS, &op.user)?;
         let pending = state.help_call(user, now(&state)).filter(|call| call.cleared.is_none());

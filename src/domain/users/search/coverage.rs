@@ -7,7 +7,7 @@ use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::search::factor_set::{FactorSet, methods};
 use watchword_admin_kit::search::index::{UserIndex, unindexed};
 use watchword_admin_kit::search::user_flag::covers;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, CoverageReport, SomeUsers, UserStatus};
 use watchword_base::{clock, compiled_here};
 use watchword_core::access::role::UserScope;
@@ -16,7 +16,6 @@ use watchword_core::factor::Factor;
 use watchword_core::id::UserId;
 use watchword_core::login::access::front::{Front, Input};
 use watchword_core::login::attempt::Asker;
-use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::UserEntry;
@@ -57,8 +56,7 @@ impl Demand<'_> {
         state.user(id).is_some_and(|user| {
             methods(state, user).any(|method| {
                 self.factors.meets(FactorSet::of([method.factor()].into_iter()))
-                    && self.front.takes(method.input())
-                    && state.takes(policy, user, method, self.time)
+                    && state.policy_obstacle(self.front, policy, user, method, self.time).is_none()
             })
         })
     }
@@ -92,11 +90,7 @@ impl PolicyPair {
 
 #[compiled_here]
 impl Handler<api::CountCoverage> for Search {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::CountCoverage,
-    ) -> Result<CoverageReport, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::CountCoverage) -> Result<CoverageReport> {
         let state = caller.state_for(api::CountCoverage::NEEDS).await?;
         let reach = state.reach(&caller.context.actor, api::ListUsers::NEEDS)?;
         let pair = policies(&state, &op.query)?;
@@ -107,7 +101,7 @@ impl Handler<api::CountCoverage> for Search {
     }
 }
 
-fn policies(state: &State, query: &api::CoverageQuery) -> Result<PolicyPair, AdminError> {
+fn policies(state: &State, query: &api::CoverageQuery) -> Result<PolicyPair> {
     let client = query.application.as_deref().map(|name| find_client(state, name)).transpose()?;
     // The state drops an expired exemption only with its next entry.
     let time = clock::now().max(state.time());
@@ -132,13 +126,9 @@ fn policies(state: &State, query: &api::CoverageQuery) -> Result<PolicyPair, Adm
         then.passkeys.models = parse_models(text.lines())?;
     }
     let front = client.map_or(Front::Prompts, |(id, _)| state.front(Asker::Client(id)));
-    let works = |factor: &Factor| match factor {
-        Factor::Text => !state.carriers(Medium::Text).is_empty(),
-        Factor::Call => !state.carriers(Medium::Call).is_empty(),
-        Factor::Passkey => front.takes(Input::Passkey) && state.passkey_domain().is_some(),
-        Factor::Totp | Factor::Hotp | Factor::App | Factor::Recovery | Factor::Questions => true,
-    };
-    let working = Factor::ALL.into_iter().filter(works).collect();
+    let mut working = Factor::ALL.to_vec();
+    working.retain(|factor| state.setup_obstacle(*factor).is_none());
+    working.retain(|factor| *factor != Factor::Passkey || front.takes(Input::Passkey));
     let open_to = match (&query.groups, client) {
         (Some(text), _) => text.lines().map(Arc::from).collect(),
         (None, Some((_, client))) => client.allowed_groups().to_vec(),

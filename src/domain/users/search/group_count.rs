@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use watchword_admin_kit::search::index::{UserIndex, unindexed};
 use watchword_admin_kit::search::user_flag::UserFlags;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::UserStatus;
 use watchword_core::state::State;
 
@@ -35,10 +35,7 @@ impl Headcount {
 }
 
 /// Counts all groups, whatever the caller may see.
-pub(crate) async fn count_by_group(
-    caller: &Caller,
-    state: &State,
-) -> Result<Headcounts, AdminError> {
+pub(crate) async fn count_by_group(caller: &Caller, state: &State) -> Result<Headcounts> {
     let (index, state) = (caller.index.of(state), state.clone());
     let counts = watchword_cluster::off_thread(move || count(&state, index.as_deref()));
     counts.await.map_err(|_| AdminError::UnexpectedResult)

@@ -11,7 +11,7 @@ use watchword_admin_kit::history::statistics::StatisticsCache;
 use watchword_admin_kit::search::order::{Order, SortKey};
 use watchword_admin_kit::search::selection::Selection;
 use watchword_admin_kit::search::user_flag::FlagReader;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, Page, UserFilter, UserOrder, UserStatus, UserView, page_size};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
@@ -27,11 +27,7 @@ use crate::user::view;
 
 #[compiled_here]
 impl Handler<api::ListUsers> for Search {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListUsers,
-    ) -> Result<Page<UserView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListUsers) -> Result<Page<UserView>> {
         let filter = op.query;
         let state = caller.state_for(api::ListUsers::NEEDS).await?;
         let reach = state.reach(&caller.context.actor, api::ListUsers::NEEDS)?;
@@ -77,11 +73,7 @@ impl Handler<api::ListUsers> for Search {
 }
 
 /// Fills in `last_sign_in` for those users whose sign-ins the caller may see.
-async fn add_last_sign_ins(
-    caller: &Caller,
-    state: &State,
-    users: &mut [UserView],
-) -> Result<(), AdminError> {
+async fn add_last_sign_ins(caller: &Caller, state: &State, users: &mut [UserView]) -> Result<()> {
     let visible = |user: &UserView| {
         let id = user.id.parse().ok()?;
         caller.is_permitted(state, api::ListAttempts::NEEDS, Some(id)).then_some(id)
@@ -107,7 +99,7 @@ fn page(
     filter: &UserFilter,
     state: &State,
     reach: &UserScope,
-) -> Result<Page<UserView>, AdminError> {
+) -> Result<Page<UserView>> {
     let after = filter.after.as_deref().map(|name| first_after(state, reach, name)).transpose()?;
     let (order, size) = (order_of(filter), page_size(filter.limit));
     // One more shows whether there is a next page.
@@ -136,7 +128,7 @@ fn page(
 }
 
 /// Refuses a filter that names something which does not exist.
-fn check_names(state: &State, filter: &UserFilter) -> Result<(), AdminError> {
+fn check_names(state: &State, filter: &UserFilter) -> Result<()> {
     if let Some(name) = filter.source.as_deref().filter(|name| *name != "local") {
         find_source(state, name)?;
     }

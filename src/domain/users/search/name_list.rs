@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 
 use watchword_admin_kit::find::find_user;
 use watchword_admin_kit::search::term::searchable;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, LISTED_NAMES_MAX, UnmatchedLine, UserMatches};
 use watchword_base::compiled_here;
 use watchword_core::access::role::UserScope;
@@ -43,11 +43,7 @@ const HEADINGS: [&str; 22] = [
 
 #[compiled_here]
 impl Handler<api::MatchUsers> for Search {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::MatchUsers,
-    ) -> Result<UserMatches, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::MatchUsers) -> Result<UserMatches> {
         let state = caller.state_for(api::MatchUsers::NEEDS).await?;
         let reach = state.reach(&caller.context.actor, api::MatchUsers::NEEDS)?;
         if op.body.lines.len() > LISTED_NAMES_MAX {

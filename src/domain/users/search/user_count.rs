@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use watchword_admin_kit::search::index::{self, UserIndex};
 use watchword_admin_kit::search::user_flag::{FlagReader, UserFlags, covers};
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, PeopleCount, PeopleReport, UserStatus};
 use watchword_base::compiled_here;
 use watchword_core::access::role::UserScope;
@@ -36,11 +36,7 @@ impl Tally {
 
 #[compiled_here]
 impl Handler<api::CountPeople> for Search {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::CountPeople,
-    ) -> Result<PeopleReport, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::CountPeople) -> Result<PeopleReport> {
         let state = caller.state_for(api::CountPeople::NEEDS).await?;
         let reach = state.reach(&caller.context.actor, api::CountPeople::NEEDS)?;
         let index = caller.index.of(&state);

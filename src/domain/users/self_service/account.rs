@@ -10,7 +10,7 @@ use watchword_admin_kit::history::attempt::AttemptReader;
 use watchword_admin_kit::history::wait_time;
 use watchword_admin_kit::user::method::parse_id;
 use watchword_admin_kit::user::parse_language;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{
     self as api, AccountView, AttemptQuery, AttemptView, CodesSpec, LoginView, MethodKind,
     MethodView, PinRules, PortalView, SessionView, Sheet,
@@ -63,7 +63,7 @@ pub(crate) struct SessionHolder {
 /// How the portal looks. Unless a page asks, an answer also shows that this node reaches the others.
 #[compiled_here]
 impl Handler<api::ShowPortal> for SelfService {
-    async fn handle(&self, caller: &Caller, _: api::ShowPortal) -> Result<PortalView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ShowPortal) -> Result<PortalView> {
         let state = caller.state_unless_cached().await?;
         let settings = state.settings();
         Ok(PortalView {
@@ -79,11 +79,7 @@ impl Handler<api::ShowPortal> for SelfService {
 
 #[compiled_here]
 impl Handler<api::ShowAccount> for SelfService {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ShowAccount,
-    ) -> Result<AccountView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ShowAccount) -> Result<AccountView> {
         let (SessionHolder { user, session, client }, state) = signed_in(caller).await?;
         let record = state.user(user).ok_or(Refusal::AccessUnknown)?;
         let (used, now) = (last_uses(&state, user), clock::now().max(state.time()));
@@ -139,11 +135,7 @@ impl Handler<api::ShowAccount> for SelfService {
 
 #[compiled_here]
 impl Handler<api::EditAccount> for SelfService {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::EditAccount,
-    ) -> Result<AccountView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EditAccount) -> Result<AccountView> {
         let edit = op.body;
         let (SessionHolder { user, .. }, state) = signed_in(caller).await?;
         let record = state.user(user).ok_or(Refusal::AccessUnknown)?;
@@ -179,11 +171,7 @@ impl Handler<api::EditAccount> for SelfService {
         caller.call(self, api::ShowAccount {}).await
     }
 
-    async fn recall(
-        &self,
-        caller: &Caller,
-        op: api::EditAccount,
-    ) -> Result<AccountView, AdminError> {
+    async fn recall(&self, caller: &Caller, op: api::EditAccount) -> Result<AccountView> {
         // The PIN is the last of the changes, and could not be set twice.
         let before_pin =
             u64::from(op.body.method.is_some()) + u64::from(op.body.language.is_some());
@@ -196,7 +184,7 @@ impl Handler<api::EditAccount> for SelfService {
 
 #[compiled_here]
 impl Handler<api::StepUp> for SelfService {
-    async fn handle(&self, caller: &Caller, op: api::StepUp) -> Result<LoginView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::StepUp) -> Result<LoginView> {
         let shown = op.body;
         let (SessionHolder { user, session, client }, username) = {
             let (holder, state) = signed_in(caller).await?;
@@ -247,7 +235,7 @@ impl Handler<api::StepUp> for SelfService {
         caller: &Caller,
         op: api::StepUp,
         kept: LoginView,
-    ) -> Result<LoginView, AdminError> {
+    ) -> Result<LoginView> {
         if kept.status == api::LoginState::Open && !kept.typed {
             self.handle(caller, op).await
         } else {
@@ -259,7 +247,7 @@ impl Handler<api::StepUp> for SelfService {
 /// Removes a method of the caller. The last one is removed only if it is lost.
 #[compiled_here]
 impl Handler<api::RemoveOwnMethod> for SelfService {
-    async fn handle(&self, caller: &Caller, op: api::RemoveOwnMethod) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveOwnMethod) -> Result<()> {
         let (id, is_lost) = (op.id.as_str(), op.query.lost);
         let (SessionHolder { user, .. }, state) = signed_in(caller).await?;
         let device = parse_id(id)?;
@@ -278,7 +266,7 @@ impl Handler<api::RemoveOwnMethod> for SelfService {
 
 #[compiled_here]
 impl Handler<api::RenameOwnMethod> for SelfService {
-    async fn handle(&self, caller: &Caller, op: api::RenameOwnMethod) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RenameOwnMethod) -> Result<()> {
         let (SessionHolder { user, .. }, state) = signed_in(caller).await?;
         let device = parse_id(&op.id)?;
         if state.device(device).is_none_or(|device| device.user != Some(user)) {
@@ -291,7 +279,7 @@ impl Handler<api::RenameOwnMethod> for SelfService {
 /// Makes recovery codes for the caller. Earlier ones end.
 #[compiled_here]
 impl Handler<api::ReplaceOwnCodes> for SelfService {
-    async fn handle(&self, caller: &Caller, _: api::ReplaceOwnCodes) -> Result<Sheet, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ReplaceOwnCodes) -> Result<Sheet> {
         let state = caller.state().await?;
         let SessionHolder { user, .. } = check_offer(caller, &state, Offer::Codes)?;
         codes_for(caller, user, CodesSpec { count: CODES }, renewal).await
@@ -301,11 +289,7 @@ impl Handler<api::ReplaceOwnCodes> for SelfService {
 /// Sets the questions of the caller. Earlier ones end.
 #[compiled_here]
 impl Handler<api::ReplaceOwnQuestions> for SelfService {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ReplaceOwnQuestions,
-    ) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ReplaceOwnQuestions) -> Result<()> {
         let state = caller.state().await?;
         let SessionHolder { user, .. } = check_offer(caller, &state, Offer::Questions)?;
         questions_for(caller, user, op.body, renewal).await.map(drop)
@@ -314,11 +298,7 @@ impl Handler<api::ReplaceOwnQuestions> for SelfService {
 
 #[compiled_here]
 impl Handler<api::GrantOwnBypass> for SelfService {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::GrantOwnBypass,
-    ) -> Result<AccountView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::GrantOwnBypass) -> Result<AccountView> {
         let (SessionHolder { user, .. }, state) = signed_in(caller).await?;
         let seconds = op.body.seconds.unwrap_or(state.settings().bypass_seconds());
         if !(10..=86_400).contains(&seconds) {
@@ -333,11 +313,7 @@ impl Handler<api::GrantOwnBypass> for SelfService {
 
 #[compiled_here]
 impl Handler<api::EndOwnBypass> for SelfService {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::EndOwnBypass,
-    ) -> Result<AccountView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::EndOwnBypass) -> Result<AccountView> {
         let (SessionHolder { user, .. }, _) = signed_in(caller).await?;
         let (reason, by) = ("withdrawn".into(), BY_USER.into());
         caller.propose(GrantBypass { user, reason, by, for_ms: 0 }.into()).await?;
@@ -347,7 +323,7 @@ impl Handler<api::EndOwnBypass> for SelfService {
 
 #[compiled_here]
 impl Handler<api::DisownLogin> for SelfService {
-    async fn handle(&self, caller: &Caller, op: api::DisownLogin) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::DisownLogin) -> Result<()> {
         let number = op.number;
         let (SessionHolder { user, session, .. }, _) = signed_in(caller).await?;
         let logins = own_logins(caller, 100).await?;
@@ -364,11 +340,7 @@ impl Handler<api::DisownLogin> for SelfService {
 
 #[compiled_here]
 impl Handler<api::ListOwnSessions> for SelfService {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListOwnSessions,
-    ) -> Result<Vec<SessionView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListOwnSessions) -> Result<Vec<SessionView>> {
         let (SessionHolder { user, .. }, state) = signed_in(caller).await?;
         Ok(sessions_of(&state, user))
     }
@@ -376,7 +348,7 @@ impl Handler<api::ListOwnSessions> for SelfService {
 
 #[compiled_here]
 impl Handler<api::EndOwnSessions> for SelfService {
-    async fn handle(&self, caller: &Caller, _: api::EndOwnSessions) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::EndOwnSessions) -> Result<()> {
         let (SessionHolder { user, .. }, _) = signed_in(caller).await?;
         caller.propose(EndSessions { user }.into()).await
     }
@@ -389,7 +361,7 @@ impl Handler<api::EndOwnSessions> for SelfService {
 
 #[compiled_here]
 impl Handler<api::EndOtherOwnSessions> for SelfService {
-    async fn handle(&self, caller: &Caller, _: api::EndOtherOwnSessions) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::EndOtherOwnSessions) -> Result<()> {
         let (SessionHolder { user, session, .. }, state) = signed_in(caller).await?;
         state.require(|rules| rules.ends_other_sessions)?;
         caller.propose(EndOtherSessions { user, session }.into()).await
@@ -398,7 +370,7 @@ impl Handler<api::EndOtherOwnSessions> for SelfService {
 
 #[compiled_here]
 impl Handler<api::EndOwnSession> for SelfService {
-    async fn handle(&self, caller: &Caller, op: api::EndOwnSession) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EndOwnSession) -> Result<()> {
         let id = op.id.as_str();
         let unknown = || AdminError::NotFound { what: "session", name: id.to_owned() };
         let (SessionHolder { user, .. }, state) = signed_in(caller).await?;
@@ -415,24 +387,20 @@ impl Handler<api::EndOwnSession> for SelfService {
 
 #[compiled_here]
 impl Handler<api::ListOwnLogins> for SelfService {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListOwnLogins,
-    ) -> Result<Vec<AttemptView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListOwnLogins) -> Result<Vec<AttemptView>> {
         own_logins(caller, LOGINS_SHOWN).await
     }
 }
 
 /// The person who calls, and a fresh state.
-async fn signed_in(caller: &Caller) -> Result<(SessionHolder, State), AdminError> {
+async fn signed_in(caller: &Caller) -> Result<(SessionHolder, State)> {
     let state = caller.state().await?;
     Ok((session_holder(caller, &state)?, state))
 }
 
 /// The person who calls. Every operation on the own account asks this, so a closed portal is
 /// closed to sessions of the console, too.
-pub(crate) fn session_holder(caller: &Caller, state: &State) -> Result<SessionHolder, AdminError> {
+pub(crate) fn session_holder(caller: &Caller, state: &State) -> Result<SessionHolder> {
     let Actor::Session { user, session } = caller.context.actor else {
         return Err(AdminError::invalid("this operation requires a signed-in user"));
     };
@@ -451,11 +419,7 @@ pub(crate) fn session_holder(caller: &Caller, state: &State) -> Result<SessionHo
 }
 
 /// Refuses what is not offered to the caller, or needs the second factor first.
-pub(crate) fn check_offer(
-    caller: &Caller,
-    state: &State,
-    offer: Offer,
-) -> Result<SessionHolder, AdminError> {
+pub(crate) fn check_offer(caller: &Caller, state: &State, offer: Offer) -> Result<SessionHolder> {
     let holder = session_holder(caller, state)?;
     let record = state.user(holder.user).ok_or(Refusal::AccessUnknown)?;
     if !state.offers_to(record, clock::now()).contains(&offer) {
@@ -471,7 +435,7 @@ pub(crate) fn check_offer(
 }
 
 /// The latest logins of the caller, the latest first.
-async fn own_logins(caller: &Caller, limit: usize) -> Result<Vec<AttemptView>, AdminError> {
+async fn own_logins(caller: &Caller, limit: usize) -> Result<Vec<AttemptView>> {
     let (SessionHolder { user, .. }, state) = signed_in(caller).await?;
     let (name, limit) = (state.own_name(user).to_string(), Some(limit.clamp(1, 100)));
     let query = AttemptQuery { user: Some(name), limit, ..AttemptQuery::default() };

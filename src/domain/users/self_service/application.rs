@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use watchword_admin_kit::application::signs_users_in;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, ApplicationLink, MethodLimit, OwnApplication, PasskeyNeed};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
@@ -40,7 +40,7 @@ impl Handler<api::ListOwnApplications> for SelfService {
         &self,
         caller: &Caller,
         _: api::ListOwnApplications,
-    ) -> Result<Vec<OwnApplication>, AdminError> {
+    ) -> Result<Vec<OwnApplication>> {
         let state = caller.state().await?;
         let user_id = session_holder(caller, &state)?.user;
         let user = state.user(user_id).ok_or(Refusal::AccessUnknown)?;

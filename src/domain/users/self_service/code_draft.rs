@@ -6,7 +6,7 @@
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use data_encoding::HEXLOWER;
 use watchword_admin_kit::mail::reminder::CODES_LABEL;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, CodeDraft};
 use watchword_auth::in_groups;
 use watchword_base::compiled_here;
@@ -25,11 +25,7 @@ type Seed = [u8; 16];
 
 #[compiled_here]
 impl Handler<api::DraftOwnCodes> for SelfService {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::DraftOwnCodes,
-    ) -> Result<CodeDraft, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::DraftOwnCodes) -> Result<CodeDraft> {
         let state = caller.state().await?;
         let holder = check_offer(caller, &state, Offer::Codes)?;
         let seed: Seed = caller.draw()?;
@@ -39,11 +35,7 @@ impl Handler<api::DraftOwnCodes> for SelfService {
 
 #[compiled_here]
 impl Handler<api::ShowCodeDraft> for SelfService {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowCodeDraft,
-    ) -> Result<CodeDraft, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowCodeDraft) -> Result<CodeDraft> {
         let waiting = waiting_draft(caller, &caller.state().await?, &op.id)?;
         shown_draft(caller, op.id, waiting)
     }
@@ -51,7 +43,7 @@ impl Handler<api::ShowCodeDraft> for SelfService {
 
 #[compiled_here]
 impl Handler<api::KeepCodeDraft> for SelfService {
-    async fn handle(&self, caller: &Caller, op: api::KeepCodeDraft) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::KeepCodeDraft) -> Result<()> {
         let state = caller.state().await?;
         let SessionHolder { user, .. } = session_holder(caller, &state)?;
         let Some(seed) = waiting_draft(caller, &state, &op.id)? else { return Ok(()) };
@@ -67,7 +59,7 @@ impl Handler<api::KeepCodeDraft> for SelfService {
 }
 
 /// The seed of the caller's draft with this id. `None`: its codes count already.
-fn waiting_draft(caller: &Caller, state: &State, id: &str) -> Result<Option<Seed>, AdminError> {
+fn waiting_draft(caller: &Caller, state: &State, id: &str) -> Result<Option<Seed>> {
     let holder = session_holder(caller, state)?;
     let unknown = || AdminError::NotFound { what: "recovery code draft", name: id.to_owned() };
     let bytes = HEXLOWER.decode(id.as_bytes()).map_err(|_| unknown())?;
@@ -84,12 +76,7 @@ fn waiting_draft(caller: &Caller, state: &State, id: &str) -> Result<Option<Seed
 
 /// The seed, and a proof of the session and of the sheets that the draft replaces. Without
 /// these, a tab that was left open could void newer codes.
-fn draft_id(
-    caller: &Caller,
-    state: &State,
-    holder: SessionHolder,
-    seed: &Seed,
-) -> Result<String, AdminError> {
+fn draft_id(caller: &Caller, state: &State, holder: SessionHolder, seed: &Seed) -> Result<String> {
     let user = state.user(holder.user).ok_or(Refusal::AccessUnknown)?;
     let sheets = state.devices_of(user).filter(|(_, device)| device.codes().is_some());
     let sheets: Vec<u8> = sheets.flat_map(|(id, _)| id.0).collect();
@@ -98,23 +85,19 @@ fn draft_id(
     Ok(HEXLOWER.encode(&[*seed, proof].concat()))
 }
 
-fn drafted_sheet(caller: &Caller, seed: &Seed) -> Result<DeviceId, AdminError> {
+fn drafted_sheet(caller: &Caller, seed: &Seed) -> Result<DeviceId> {
     Ok(DeviceId(caller.keys.short_digest("drafted sheet", &[seed])?))
 }
 
-fn drafted_codes(caller: &Caller, seed: &Seed) -> Result<Vec<String>, AdminError> {
-    let code = |number: u64| -> Result<String, AdminError> {
+fn drafted_codes(caller: &Caller, seed: &Seed) -> Result<Vec<String>> {
+    let code = |number: u64| -> Result<String> {
         let parts: [&[u8]; 2] = [seed, &number.to_be_bytes()];
         Ok(new_code(caller.keys.short_digest("drafted code", &parts)?))
     };
     (0..).take(CODES).map(code).collect()
 }
 
-fn shown_draft(
-    caller: &Caller,
-    id: String,
-    waiting: Option<Seed>,
-) -> Result<CodeDraft, AdminError> {
+fn shown_draft(caller: &Caller, id: String, waiting: Option<Seed>) -> Result<CodeDraft> {
     let codes = waiting.map(|seed| drafted_codes(caller, &seed)).transpose()?.unwrap_or_default();
     Ok(CodeDraft { id, codes: codes.iter().map(|code| in_groups(code)).collect() })
 }

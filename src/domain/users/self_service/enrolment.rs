@@ -7,7 +7,7 @@ use data_encoding::{BASE32_NOPAD, BASE64URL_NOPAD};
 use watchword_admin_kit::history::wait_time;
 use watchword_admin_kit::mail::invitation::invitation_url;
 use watchword_admin_kit::user::method::parse_id;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, Country, DeviceKind, DeviceSpec, EnrolmentSpec, EnrolmentStep, EnrolmentView,
     LoginCause, PasskeyOptions, PhoneSpec, ProblemCode, ReasonCode, parse_phone,
@@ -44,11 +44,7 @@ struct EnrolmentSecrets {
 
 #[compiled_here]
 impl Handler<api::ShowPasskeyOptions> for SelfService {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ShowPasskeyOptions,
-    ) -> Result<PasskeyOptions, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ShowPasskeyOptions) -> Result<PasskeyOptions> {
         let state = caller.state().await?;
         let holder @ SessionHolder { user, .. } = check_offer(caller, &state, Offer::Passkey)?;
         let record = state.user(user).ok_or(Refusal::AccessUnknown)?;
@@ -69,11 +65,7 @@ impl Handler<api::ShowPasskeyOptions> for SelfService {
 
 #[compiled_here]
 impl Handler<api::BeginEnrolment> for SelfService {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::BeginEnrolment,
-    ) -> Result<EnrolmentView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::BeginEnrolment) -> Result<EnrolmentView> {
         let spec = op.body;
         let state = caller.state().await?;
         let holder = check_offer(caller, &state, offer(&spec.kind)?)?;
@@ -91,11 +83,7 @@ impl Handler<api::BeginEnrolment> for SelfService {
 /// The state of an enrolment of the caller. Waits for a change for some seconds.
 #[compiled_here]
 impl Handler<api::ShowEnrolment> for SelfService {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowEnrolment,
-    ) -> Result<EnrolmentView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowEnrolment) -> Result<EnrolmentView> {
         let id = op.id.as_str();
         let id = id.parse().map_err(|_| Refusal::EnrolmentUnknown)?;
         enrolment_of(caller, id, op.query.wait, false).await
@@ -105,11 +93,7 @@ impl Handler<api::ShowEnrolment> for SelfService {
 /// Takes an answer to the trial of a method. Without an answer, the user wants to try it again.
 #[compiled_here]
 impl Handler<api::AnswerEnrolment> for SelfService {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::AnswerEnrolment,
-    ) -> Result<EnrolmentView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AnswerEnrolment) -> Result<EnrolmentView> {
         let (id, answer) = (op.id.as_str(), op.body);
         let id = id.parse().map_err(|_| Refusal::EnrolmentUnknown)?;
         let (user, enrolment) = own_enrolment(caller, id).await?;
@@ -169,7 +153,7 @@ impl Handler<api::AnswerEnrolment> for SelfService {
 
 #[compiled_here]
 impl Handler<api::CancelEnrolment> for SelfService {
-    async fn handle(&self, caller: &Caller, op: api::CancelEnrolment) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::CancelEnrolment) -> Result<()> {
         let enrolment = op.id.parse().map_err(|_| Refusal::EnrolmentUnknown)?;
         own_enrolment(caller, enrolment).await?;
         caller.propose(CancelEnrolment { enrolment }.into()).await
@@ -177,11 +161,11 @@ impl Handler<api::CancelEnrolment> for SelfService {
 }
 
 /// Whoever has the session may make passkeys in it, so they may all repeat the same.
-fn creation_challenge(caller: &Caller, holder: &SessionHolder) -> Result<String, AdminError> {
+fn creation_challenge(caller: &Caller, holder: &SessionHolder) -> Result<String> {
     Ok(BASE64URL_NOPAD.encode(&caller.keys.digest("new passkey", &[&holder.session.0])?))
 }
 
-fn passkey_site(caller: &Caller, state: &State) -> Result<PasskeySite, AdminError> {
+fn passkey_site(caller: &Caller, state: &State) -> Result<PasskeySite> {
     caller.logins.factors.passkey_site(state.settings()).ok_or_else(|| {
         let reason = "passkeys require a public URL (app.url) with a hostname";
         AdminError::Conflict(reason.to_owned())
@@ -193,8 +177,8 @@ fn new_method(
     state: &State,
     holder: &SessionHolder,
     spec: &EnrolmentSpec,
-) -> Result<(NewMethod, EnrolmentSecrets), AdminError> {
-    let device = |kind: Kind| -> Result<_, AdminError> {
+) -> Result<(NewMethod, EnrolmentSecrets)> {
+    let device = |kind: Kind| -> Result<_> {
         let (id, serial) = (DeviceId(caller.draw()?), "".into());
         let label = match (spec.label.trim(), &kind) {
             ("", Kind::Phone(phone)) => phone.hint().into(),
@@ -262,10 +246,7 @@ fn new_method(
     }
 }
 
-async fn own_enrolment(
-    caller: &Caller,
-    id: EnrolmentId,
-) -> Result<(UserId, Enrolment), AdminError> {
+async fn own_enrolment(caller: &Caller, id: EnrolmentId) -> Result<(UserId, Enrolment)> {
     let SessionHolder { user, .. } = caller.cluster.look(|state| session_holder(caller, state))?;
     let find = |state: &State| {
         let enrolment = state.enrolments().get(id).filter(|one| one.user == user)?;
@@ -286,7 +267,7 @@ fn trial(
     id: EnrolmentId,
     user: UserId,
     enrolment: &Enrolment,
-) -> Result<ApiLogin, AdminError> {
+) -> Result<ApiLogin> {
     let (username, text) = caller.cluster.look(|state| {
         let language = state.user(user).map(|user| state.settings().language_of(user));
         let language = language.unwrap_or_else(|| state.settings().user_language());
@@ -322,7 +303,7 @@ async fn enrolment_of(
     id: EnrolmentId,
     wait: u64,
     again: bool,
-) -> Result<EnrolmentView, AdminError> {
+) -> Result<EnrolmentView> {
     let until = tokio::time::Instant::now() + wait_time(wait);
     let mut changes = caller.cluster.changes();
     let (user, enrolment) = loop {
@@ -373,7 +354,7 @@ async fn enrolment_of(
 
 /// Ends the questions of earlier trials. Only a few may wait for one user, and somebody who has
 /// mistyped a number never answers them.
-async fn end_trials(caller: &Caller, user: UserId, but: Asker) -> Result<(), AdminError> {
+async fn end_trials(caller: &Caller, user: UserId, but: Asker) -> Result<()> {
     let open: Vec<_> = caller.cluster.look(|state| {
         let open = state.open_challenges().asking(user);
         open.map(|open| (open.unanswered.asker, open.unanswered.request)).collect()
@@ -386,7 +367,7 @@ async fn end_trials(caller: &Caller, user: UserId, but: Asker) -> Result<(), Adm
     Ok(())
 }
 
-fn count_trial(caller: &Caller, user: UserId) -> Result<(), AdminError> {
+fn count_trial(caller: &Caller, user: UserId) -> Result<()> {
     caller.logins.limits.admits_trial(user).then_some(()).ok_or(AdminError::TooManyEnrolments)
 }
 
@@ -396,7 +377,7 @@ fn failed(
     id: EnrolmentId,
     user: UserId,
     enrolment: &Enrolment,
-) -> Result<EnrolmentView, AdminError> {
+) -> Result<EnrolmentView> {
     let mut refusal = None;
     // Mistyped codes have their numbers, too, but no request of this kind.
     for failures in 0..enrolment.failures {
@@ -426,7 +407,7 @@ fn seen(id: EnrolmentId, enrolment: &Enrolment, next: EnrolmentStep) -> Enrolmen
     }
 }
 
-fn offer(kind: &str) -> Result<Offer, AdminError> {
+fn offer(kind: &str) -> Result<Offer> {
     let known =
         [Offer::App, Offer::Passkey, Offer::Text, Offer::Call, Offer::Authenticator, Offer::Token];
     known.into_iter().find(|offer| offer.name() == kind).ok_or_else(|| {

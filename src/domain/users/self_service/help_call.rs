@@ -1,6 +1,6 @@
 //! The caller's part of a verification by passkey: see [`watchword_core::user::recovery`].
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, OwnCallResult};
 use watchword_base::{clock, compiled_here};
 use watchword_core::command::ConfirmCall;
@@ -16,11 +16,7 @@ const NUMBER_MAX: u32 = 9_999;
 
 #[compiled_here]
 impl Handler<api::ConfirmOwnCall> for SelfService {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ConfirmOwnCall,
-    ) -> Result<OwnCallResult, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ConfirmOwnCall) -> Result<OwnCallResult> {
         let (number, state) = (op.body.number, caller.state().await?);
         let SessionHolder { user, session, .. } = session_holder(caller, &state)?;
         if number > NUMBER_MAX {

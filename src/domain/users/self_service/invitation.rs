@@ -1,7 +1,7 @@
 //! Invitations that users request themselves: see [`watchword_core::user::first_method`].
 
 use watchword_admin_kit::mail::reminder::{code_of, open_code};
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, ProblemCode};
 use watchword_base::{clock, compiled_here};
 use watchword_core::Refusal;
@@ -19,7 +19,7 @@ use crate::user::invitation::mail_invitation;
 
 #[compiled_here]
 impl Handler<api::RequestInvitation> for SelfService {
-    async fn handle(&self, caller: &Caller, op: api::RequestInvitation) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RequestInvitation) -> Result<()> {
         let login = own_login(caller, Asker::Client(PORTAL), Default::default());
         let ended = || AdminError::NotFound { what: "sign-in", name: String::new() };
         let ticket =

@@ -3,7 +3,7 @@
 
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use data_encoding::HEXLOWER;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{Caller, Handler, Repetition, Result};
 use watchword_api as api;
 use watchword_base::{clock, compiled_here};
 use watchword_core::Refusal;
@@ -19,7 +19,7 @@ use crate::mail::method_name::method_name;
 /// is blocked. The link works once.
 #[compiled_here]
 impl Handler<api::DisputeChange> for SelfService {
-    async fn handle(&self, caller: &Caller, op: api::DisputeChange) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::DisputeChange) -> Result<()> {
         let state = caller.state().await?;
         let notice = notice_of(caller, &state, &op.body.link)?.ok_or(Refusal::NoticeUnknown)?;
         caller.replica.propose_alone(DisputeChange { notice }.into()).await
@@ -33,7 +33,7 @@ impl Handler<api::PreviewDispute> for SelfService {
         &self,
         caller: &Caller,
         op: api::PreviewDispute,
-    ) -> Result<api::DisputePreview, AdminError> {
+    ) -> Result<api::DisputePreview> {
         let state = caller.state().await?;
         let language = op.body.language.parse().unwrap_or(Language::ENGLISH);
         let number = notice_of(caller, &state, &op.body.link)?;
@@ -65,7 +65,7 @@ fn describe(state: &State, number: u64, language: Language) -> Option<api::Dispu
 }
 
 /// The number of the notice that has this link. `None`: there is none, or not any more.
-fn notice_of(caller: &Caller, state: &State, link: &str) -> Result<Option<u64>, AdminError> {
+fn notice_of(caller: &Caller, state: &State, link: &str) -> Result<Option<u64>> {
     let Some((number, shown)) = link.split_once('-') else { return Ok(None) };
     let known = number.parse().ok().filter(|number| state.notices().get(*number).is_some());
     let Some(number) = known else { return Ok(None) };
@@ -75,16 +75,12 @@ fn notice_of(caller: &Caller, state: &State, link: &str) -> Result<Option<u64>, 
 }
 
 /// The link of the notice with this number, behind the address of the portal.
-pub(super) fn dispute_link(
-    caller: &Caller,
-    state: &State,
-    number: u64,
-) -> Result<String, AdminError> {
+pub(super) fn dispute_link(caller: &Caller, state: &State, number: u64) -> Result<String> {
     let proof = proof(caller, state, number)?;
     Ok(format!("not-me/{number}-{proof}"))
 }
 
-fn proof(caller: &Caller, state: &State, number: u64) -> Result<String, AdminError> {
+fn proof(caller: &Caller, state: &State, number: u64) -> Result<String> {
     let binding = state.link_binding(number).ok_or(Refusal::NoticeUnknown)?;
     Ok(HEXLOWER.encode(&caller.keys.short_digest("objection", &[&binding])?))
 }

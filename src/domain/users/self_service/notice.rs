@@ -6,9 +6,7 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::future::join_all;
 use futures::stream::FuturesUnordered;
-use watchword_admin_kit::AdminError;
-use watchword_admin_kit::Caller;
-use watchword_admin_kit::LeaderTask;
+use watchword_admin_kit::{Caller, LeaderTask, Result};
 use watchword_api::PORTAL_PAGE;
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
@@ -43,7 +41,7 @@ impl LeaderTask for ChangeNotifier {
     const INTERVAL: Duration = LOOK;
     const FAILURE: &str = "cannot notify users of changes; will retry";
 
-    async fn step(&mut self) -> Result<(), AdminError> {
+    async fn step(&mut self) -> Result<()> {
         send_notices(&self.caller).await;
         Ok(())
     }

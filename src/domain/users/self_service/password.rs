@@ -4,7 +4,7 @@
 //! log nor a page has to keep it.
 
 use smol_str::SmolStr;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{
     self as api, LoginAdvice, LoginState, LoginStep, LoginView, PasswordRequest, ProblemCode,
     RenewalView, SignIn,
@@ -59,7 +59,7 @@ pub(crate) fn ask_for_password(
     caller: &Caller,
     shown: LoginView,
     old: OldPassword,
-) -> Result<LoginView, AdminError> {
+) -> Result<LoginView> {
     let expired = caller.cluster.look(|state| {
         let attempt = state.attempts().get(shown.attempt?)?;
         let reasons = [Reason::PasswordExpired, Reason::PasswordMustChange];
@@ -118,11 +118,7 @@ fn asking(prompt: &PasswordPrompt, refused: LoginView) -> LoginView {
 
 #[compiled_here]
 impl Handler<api::RenewPassword> for SelfService {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::RenewPassword,
-    ) -> Result<RenewalView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RenewPassword) -> Result<RenewalView> {
         let api::PasswordRenewal { login: id, portal, application, password } = op.body;
         let site = sign_in_site(caller, portal, application.as_deref()).await?;
         let (name, sealed) = split_id(&id);
@@ -155,7 +151,7 @@ impl Handler<api::RenewPassword> for SelfService {
 
 #[compiled_here]
 impl Handler<api::ChangeOwnPassword> for SelfService {
-    async fn handle(&self, caller: &Caller, op: api::ChangeOwnPassword) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ChangeOwnPassword) -> Result<()> {
         let [current, new] = [op.body.current, op.body.password].map(Zeroizing::new);
         match change_own_password(caller, &current, &new).await {
             // The same form may have come twice at once.
@@ -167,7 +163,7 @@ impl Handler<api::ChangeOwnPassword> for SelfService {
     }
 }
 
-async fn change_own_password(caller: &Caller, current: &str, new: &str) -> Result<(), AdminError> {
+async fn change_own_password(caller: &Caller, current: &str, new: &str) -> Result<()> {
     let state = caller.state().await?;
     let SessionHolder { user, session, client } = session_holder(caller, &state)?;
     state.check_password_change(user, session)?;

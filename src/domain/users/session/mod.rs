@@ -12,7 +12,7 @@ use watchword_admin_kit::access::console_code::CODE_BYTES;
 use watchword_admin_kit::access::session::session_view;
 use watchword_admin_kit::access::{SESSION_MS, digest};
 use watchword_admin_kit::history::wait_time;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, CallerView, ConsoleCode, SessionView, SignedIn};
 use watchword_auth::{ApiLogin, LoginInput, LoginStatus, in_groups};
 use watchword_base::clock::{self, rfc3339};
@@ -37,11 +37,7 @@ use crate::self_service::password::{ask_for_password, carries_password, take_old
 
 #[compiled_here]
 impl Handler<api::AddConsoleCode> for Sessions {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::AddConsoleCode,
-    ) -> Result<ConsoleCode, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::AddConsoleCode) -> Result<ConsoleCode> {
         let Some(cut_off_since) = caller.cluster.cut_off_since() else {
             let reason = "this node is connected to the cluster, so no console code is required; sign in as \
              usual, and if that fails, run: watchword status";
@@ -59,11 +55,7 @@ impl Handler<api::AddConsoleCode> for Sessions {
 
 #[compiled_here]
 impl Handler<api::ListSessions> for Sessions {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListSessions,
-    ) -> Result<Vec<SessionView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListSessions) -> Result<Vec<SessionView>> {
         let state = caller.state_for(api::ListSessions::NEEDS).await?;
         // A whole company may be signed in to web applications. Each person's account lists those.
         let sessions = state.accesses().iter().filter(|(_, access)| access.web.is_none());
@@ -73,7 +65,7 @@ impl Handler<api::ListSessions> for Sessions {
 
 #[compiled_here]
 impl Handler<api::EndSessions> for Sessions {
-    async fn handle(&self, caller: &Caller, op: api::EndSessions) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EndSessions) -> Result<()> {
         let (user, _) =
             caller.find_visible(&caller.state().await?, api::EndSessions::NEEDS, &op.user)?;
         caller.propose(EndSessions { user }.into()).await
@@ -83,11 +75,7 @@ impl Handler<api::EndSessions> for Sessions {
 /// Signs somebody in, or goes on with a sign-in. The policy of the client `console` applies.
 #[compiled_here]
 impl Handler<api::CreateSession> for Sessions {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::CreateSession,
-    ) -> Result<SignedIn, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::CreateSession) -> Result<SignedIn> {
         let mut sign_in = op.body;
         let site = sign_in_site(caller, sign_in.portal, sign_in.application.as_deref()).await?;
         let site = replacing(caller, site, sign_in.session.as_deref()).await?;
@@ -139,7 +127,7 @@ impl Handler<api::CreateSession> for Sessions {
 
 #[compiled_here]
 impl Handler<api::ShowCaller> for Sessions {
-    async fn handle(&self, caller: &Caller, _: api::ShowCaller) -> Result<CallerView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ShowCaller) -> Result<CallerView> {
         let state = caller.state().await?;
         let allowed = |one: &Permission| state.check_some(&caller.context.actor, *one).is_ok();
         let permissions = Permission::ALL.into_iter().filter(allowed);
@@ -160,7 +148,7 @@ impl Handler<api::ShowCaller> for Sessions {
 
 #[compiled_here]
 impl Handler<api::SignOut> for Sessions {
-    async fn handle(&self, caller: &Caller, _: api::SignOut) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::SignOut) -> Result<()> {
         let Actor::Session { session, .. } = caller.context.actor else {
             return Err(AdminError::invalid("you are not signed in"));
         };
@@ -180,7 +168,7 @@ impl Handler<api::AddPortalSession> for Sessions {
         &self,
         caller: &Caller,
         _: api::AddPortalSession,
-    ) -> Result<api::PortalSession, AdminError> {
+    ) -> Result<api::PortalSession> {
         let Actor::Session { session: parent, .. } = caller.context.actor else {
             return Err(AdminError::invalid("you are not signed in"));
         };
@@ -198,7 +186,7 @@ impl Handler<api::AddPortalSession> for Sessions {
 
 #[compiled_here]
 impl Handler<api::EndSession> for Sessions {
-    async fn handle(&self, caller: &Caller, op: api::EndSession) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EndSession) -> Result<()> {
         caller.end_access(&op.id).await
     }
 }
@@ -210,7 +198,7 @@ async fn open_session(
     attempt: u64,
     SignInSite { client, replaces, .. }: SignInSite,
     (id, secret): (AccessId, String),
-) -> Result<SignedIn, AdminError> {
+) -> Result<SignedIn> {
     // This node has applied the decision, and `apply` checks the user again for the session.
     let user = caller.cluster.look(|state| state.attempts().get(attempt)?.user);
     let user = user.ok_or(AdminError::UnexpectedResult)?;

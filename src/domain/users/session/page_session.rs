@@ -1,7 +1,7 @@
 //! A sign-in at a page, and its session.
 
 use watchword_admin_kit::access::secret_text;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{Caller, Result};
 use watchword_api::{self as api, SignedIn};
 use watchword_auth::{ApiLogin, LoginStatus};
 use watchword_core::client::PORTAL;
@@ -21,7 +21,7 @@ pub(super) async fn sign_in_at_page(
     site: SignInSite,
     input: PageInput,
     old_password: OldPassword,
-) -> Result<SignedIn, AdminError> {
+) -> Result<SignedIn> {
     let shown = input.step.ticket.as_deref();
     let ticket = shown.and_then(|text| caller.logins.tickets.open_ticket(login.asker, text));
     let (request, page) = page_step(caller, login, ticket, input).await?;
@@ -61,7 +61,7 @@ pub(super) fn secret_of_sign_in(
     caller: &Caller,
     sign_in: &[u8; 16],
     attempt: u64,
-) -> Result<(AccessId, String), AdminError> {
+) -> Result<(AccessId, String)> {
     let parts: [&[u8]; 2] = [sign_in, &attempt.to_be_bytes()];
     let id = AccessId(caller.keys.short_digest("session of a page", &parts)?);
     let secret = caller.keys.digest("secret of a session", &parts)?;

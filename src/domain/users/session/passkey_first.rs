@@ -2,7 +2,7 @@
 
 use smol_str::SmolStr;
 use watchword_admin_kit::access::digest;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, EarlySignature, PasskeyOffer, PasskeyResult, PasskeySignedIn, SignIn,
 };
@@ -23,11 +23,7 @@ use crate::login::{passkey_answer, passkey_request, view};
 /// Anybody may ask, so this reads only the node's own state.
 #[compiled_here]
 impl Handler<api::ShowPasskeyOffer> for Sessions {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowPasskeyOffer,
-    ) -> Result<PasskeyOffer, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowPasskeyOffer) -> Result<PasskeyOffer> {
         let offer = |FirstQuestion { name, asked, is_enough }| PasskeyOffer {
             passkey: Some(passkey_request(asked)),
             question: name,
@@ -41,11 +37,7 @@ impl Handler<api::ShowPasskeyOffer> for Sessions {
 
 #[compiled_here]
 impl Handler<api::SignInWithPasskey> for Sessions {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::SignInWithPasskey,
-    ) -> Result<PasskeySignedIn, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::SignInWithPasskey) -> Result<PasskeySignedIn> {
         let sign_in = op.body;
         let site = sign_in_site(caller, sign_in.portal, sign_in.application.as_deref()).await?;
         let site = replacing(caller, site, sign_in.session.as_deref()).await?;

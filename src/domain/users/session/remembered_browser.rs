@@ -1,7 +1,7 @@
 //! Remembered browsers: see [`watchword_core::login::memory::remembered_browser`].
 
 use watchword_admin_kit::access::digest;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, BrowserSecret, BrowserView, LoginView, RememberedBrowserView};
 use watchword_auth::LoginStatus;
 use watchword_base::clock::{self, rfc3339};
@@ -23,11 +23,7 @@ const BROWSER_MARK: &str = "wwb";
 
 #[compiled_here]
 impl Handler<api::RememberOwnBrowser> for Sessions {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::RememberOwnBrowser,
-    ) -> Result<BrowserSecret, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::RememberOwnBrowser) -> Result<BrowserSecret> {
         let state = caller.state().await?;
         let is_web = |id| state.accesses().get(id).is_some_and(|access| access.web.is_some());
         let (user, session) = match caller.context.actor {
@@ -48,7 +44,7 @@ impl Handler<api::ListOwnBrowsers> for Sessions {
         &self,
         caller: &Caller,
         _: api::ListOwnBrowsers,
-    ) -> Result<Vec<RememberedBrowserView>, AdminError> {
+    ) -> Result<Vec<RememberedBrowserView>> {
         let state = caller.state().await?;
         Ok(views(&state, session_holder(caller, &state)?.user))
     }
@@ -56,7 +52,7 @@ impl Handler<api::ListOwnBrowsers> for Sessions {
 
 #[compiled_here]
 impl Handler<api::ForgetOwnBrowser> for Sessions {
-    async fn handle(&self, caller: &Caller, op: api::ForgetOwnBrowser) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ForgetOwnBrowser) -> Result<()> {
         let user = session_holder(caller, &caller.state().await?)?.user;
         forget_browser(caller, user, &op.id).await
     }
@@ -68,7 +64,7 @@ impl Handler<api::ListBrowsers> for Sessions {
         &self,
         caller: &Caller,
         op: api::ListBrowsers,
-    ) -> Result<Vec<RememberedBrowserView>, AdminError> {
+    ) -> Result<Vec<RememberedBrowserView>> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::ListBrowsers::NEEDS, &op.user)?;
         Ok(views(&state, user))
@@ -77,7 +73,7 @@ impl Handler<api::ListBrowsers> for Sessions {
 
 #[compiled_here]
 impl Handler<api::ForgetBrowsers> for Sessions {
-    async fn handle(&self, caller: &Caller, op: api::ForgetBrowsers) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ForgetBrowsers) -> Result<()> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::ForgetBrowsers::NEEDS, &op.user)?;
         caller.propose(ForgetBrowsers { user, browser: None }.into()).await
@@ -86,7 +82,7 @@ impl Handler<api::ForgetBrowsers> for Sessions {
 
 #[compiled_here]
 impl Handler<api::ForgetBrowser> for Sessions {
-    async fn handle(&self, caller: &Caller, op: api::ForgetBrowser) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ForgetBrowser) -> Result<()> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::ForgetBrowser::NEEDS, &op.user)?;
         forget_browser(caller, user, &op.id).await
@@ -107,7 +103,7 @@ pub(super) fn sign_in_view(caller: &Caller, client: ClientId, status: &LoginStat
     LoginView { remember_browser_seconds: seconds, advice, ..view(status, false) }
 }
 
-async fn forget_browser(caller: &Caller, user: UserId, id: &str) -> Result<(), AdminError> {
+async fn forget_browser(caller: &Caller, user: UserId, id: &str) -> Result<()> {
     let browser = Some(id.parse().map_err(|_| Refusal::BrowserUnknown)?);
     caller.propose(ForgetBrowsers { user, browser }.into()).await
 }

@@ -1,6 +1,6 @@
 //! Where somebody signs in: at the console, at the portal, or at a web application.
 
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::PageStep;
 use watchword_core::client::{CONSOLE, Client, FirstFactor, PORTAL};
 use watchword_core::id::{AccessId, ClientId};
@@ -20,7 +20,7 @@ pub(crate) async fn sign_in_site(
     caller: &Caller,
     is_portal: bool,
     application: Option<&str>,
-) -> Result<SignInSite, AdminError> {
+) -> Result<SignInSite> {
     let Some(id) = application else {
         let client = if is_portal { PORTAL } else { CONSOLE };
         return Ok(SignInSite { client, replaces: None });
@@ -39,7 +39,7 @@ pub(super) async fn replacing(
     caller: &Caller,
     site: SignInSite,
     secret: Option<&str>,
-) -> Result<SignInSite, AdminError> {
+) -> Result<SignInSite> {
     let Some(secret) = secret.filter(|_| site.is_web()) else { return Ok(site) };
     Ok(SignInSite {
         replaces: caller.logins.web.web_session(secret).await?.map(|(id, _)| id),
@@ -53,7 +53,7 @@ pub(super) fn check_web_step(
     caller: &Caller,
     site: SignInSite,
     step: Option<&PageStep>,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     let asks_password = |state: &State| {
         state.client(site.client).is_some_and(|it| it.policy.first_factor != FirstFactor::None)
     };

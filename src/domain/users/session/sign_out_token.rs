@@ -1,6 +1,6 @@
 //! Ends the sessions that a browser has at our sites.
 
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, SignOutToken};
 use watchword_base::{clock, compiled_here};
 use watchword_core::Refusal;
@@ -12,7 +12,7 @@ use crate::Sessions;
 
 #[compiled_here]
 impl Handler<api::SignOutWithToken> for Sessions {
-    async fn handle(&self, caller: &Caller, op: api::SignOutWithToken) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::SignOutWithToken) -> Result<()> {
         if op.body.session().is_none() {
             return Err(AdminError::field("token", "this is not a sign-out token"));
         }
@@ -30,11 +30,7 @@ impl Handler<api::SignOutWithToken> for Sessions {
 
 #[compiled_here]
 impl Handler<api::SignOutPreviousUser> for Sessions {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::SignOutPreviousUser,
-    ) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::SignOutPreviousUser) -> Result<()> {
         let state = caller.state().await?;
         let current = open_session(&state, &op.body.current).map(|(_, user)| user);
         match open_session(&state, &op.body.previous) {
@@ -58,7 +54,7 @@ fn open_session(state: &State, token: &SignOutToken) -> Option<(AccessId, UserId
     (SignOutToken::new(id, &session.digest) == *token).then_some((id, user))
 }
 
-async fn sign_out(caller: &Caller, access: AccessId) -> Result<(), AdminError> {
+async fn sign_out(caller: &Caller, access: AccessId) -> Result<()> {
     match caller.replica.propose_alone(EndAccess { access }.into()).await {
         Err(AdminError::Refused(Refusal::AccessUnknown)) => Ok(()),
         ended => ended,

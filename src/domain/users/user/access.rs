@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use watchword_admin_kit::find::find_client;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, AccessRule, AccessVerdict, AccessView, ApplicationAccess, UserAccessQuery,
 };
@@ -38,7 +38,7 @@ impl Handler<api::ShowUserAccess> for Users {
         &self,
         caller: &Caller,
         op: api::ShowUserAccess,
-    ) -> Result<Vec<ApplicationAccess>, AdminError> {
+    ) -> Result<Vec<ApplicationAccess>> {
         let mut state = caller.state().await?;
         let now = clock::now().max(state.time());
         // Only the next entry removes them from their policies.
@@ -279,7 +279,7 @@ fn allowed_methods(policy: &ClientPolicy, group: Option<&Arc<str>>) -> Vec<Strin
 }
 
 /// The address, or an empty text. A mistyped one would match no network, and give a wrong answer.
-fn checked_address(from: Option<&str>) -> Result<&str, AdminError> {
+fn checked_address(from: Option<&str>) -> Result<&str> {
     let address = from.unwrap_or_default().trim();
     if address.is_empty() || address.parse::<IpAddr>().is_ok() {
         return Ok(address);

@@ -1,6 +1,6 @@
 //! Notes on users, and holds against deletion.
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, NoteView, UserView};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
@@ -12,7 +12,7 @@ use crate::Users;
 
 #[compiled_here]
 impl Handler<api::AddNote> for Users {
-    async fn handle(&self, caller: &Caller, op: api::AddNote) -> Result<UserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddNote) -> Result<UserView> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::AddNote::NEEDS, &op.user)?;
         let text = op.body.text.trim().into();
@@ -23,7 +23,7 @@ impl Handler<api::AddNote> for Users {
 
 #[compiled_here]
 impl Handler<api::RemoveNote> for Users {
-    async fn handle(&self, caller: &Caller, op: api::RemoveNote) -> Result<UserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveNote) -> Result<UserView> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::RemoveNote::NEEDS, &op.user)?;
         let number = op.id.parse().map_err(|_| Refusal::NoteUnknown)?;
@@ -34,7 +34,7 @@ impl Handler<api::RemoveNote> for Users {
 
 #[compiled_here]
 impl Handler<api::HoldUser> for Users {
-    async fn handle(&self, caller: &Caller, op: api::HoldUser) -> Result<UserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::HoldUser) -> Result<UserView> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::HoldUser::NEEDS, &op.user)?;
         let reason = Some(op.body.text.trim().into());
@@ -45,7 +45,7 @@ impl Handler<api::HoldUser> for Users {
 
 #[compiled_here]
 impl Handler<api::ReleaseUser> for Users {
-    async fn handle(&self, caller: &Caller, op: api::ReleaseUser) -> Result<UserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ReleaseUser) -> Result<UserView> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::ReleaseUser::NEEDS, &op.user)?;
         if state.deletion_hold(user).is_some() {

@@ -1,11 +1,11 @@
 //! A user's additional attributes, between the API and the state.
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::AttributeValues;
 use watchword_core::user::attribute::{Attribute, AttributeError, Attributes, check_name};
 
 /// `old`, with each attribute that `new` names replaced. One without values is removed.
-pub(super) fn replaced(old: &Attributes, new: &AttributeValues) -> Result<Attributes, AdminError> {
+pub(super) fn replaced(old: &Attributes, new: &AttributeValues) -> Result<Attributes> {
     if new.is_empty() {
         return Ok(old.clone());
     }

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, DeletedUserView, RestoredUser, page_size};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
@@ -24,7 +24,7 @@ impl Handler<api::ListDeletedUsers> for Users {
         &self,
         caller: &Caller,
         op: api::ListDeletedUsers,
-    ) -> Result<Vec<DeletedUserView>, AdminError> {
+    ) -> Result<Vec<DeletedUserView>> {
         let state = caller.state_for(api::ListDeletedUsers::NEEDS).await?;
         // Deleted users are in no group.
         state.check_permission(&caller.context.actor, api::ListDeletedUsers::NEEDS, None)?;
@@ -47,11 +47,7 @@ impl Handler<api::ListDeletedUsers> for Users {
 
 #[compiled_here]
 impl Handler<api::RestoreUser> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::RestoreUser,
-    ) -> Result<RestoredUser, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RestoreUser) -> Result<RestoredUser> {
         let state = caller.state_for(api::RestoreUser::NEEDS).await?;
         state.check_permission(&caller.context.actor, api::RestoreUser::NEEDS, None)?;
         let (user, entry) = find(&state, &op.user)?;
@@ -70,11 +66,7 @@ impl Handler<api::RestoreUser> for Users {
         Ok(RestoredUser { user: user_by_id(caller, user).await?, not_restored })
     }
 
-    async fn recall(
-        &self,
-        caller: &Caller,
-        op: api::RestoreUser,
-    ) -> Result<RestoredUser, AdminError> {
+    async fn recall(&self, caller: &Caller, op: api::RestoreUser) -> Result<RestoredUser> {
         let state = caller.state().await?;
         let name = op.body.username.unwrap_or(op.user);
         let name = name.parse().map_or(name, |id| state.own_name(id).to_string());
@@ -84,7 +76,7 @@ impl Handler<api::RestoreUser> for Users {
 }
 
 /// The deleted user with this ID, or with this former name or alias.
-fn find<'a>(state: &'a State, typed: &str) -> Result<(UserId, &'a DeletedUser), AdminError> {
+fn find<'a>(state: &'a State, typed: &str) -> Result<(UserId, &'a DeletedUser)> {
     if let Some(found) = typed.parse().ok().and_then(|id| Some((id, state.restorable_user(id)?))) {
         return Ok(found);
     }

@@ -4,7 +4,7 @@ use data_encoding::BASE32_NOPAD;
 use watchword_admin_kit::find::find_user;
 use watchword_admin_kit::mail::reminder::CODES_LABEL;
 use watchword_admin_kit::user::method::{parse_id, unknown_method};
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, ANSWER_LETTERS_MIN, CodesSpec, DeviceKind, DeviceSpec, DeviceView, Enrolled,
     NumberOrigin, PhoneSpec, ProblemCode, QuestionsSpec, Sheet, parse_key, parse_phone,
@@ -32,8 +32,7 @@ use watchword_core::user::import::{Fingerprint, ImportMark};
 use watchword_keys::{KeyError, Owner};
 use zeroize::Zeroizing;
 
-use super::method_strength::{enrolled_by, enrolled_with};
-use super::method_strength::{passkey_view, waits_until};
+use super::method_strength::{enrolled_by, enrolled_with, passkey_view, waits_until};
 use super::otpauth_uri::otpauth_uri;
 use super::token_stock::current_device;
 use crate::Users;
@@ -95,7 +94,7 @@ pub(crate) fn device_view(state: &State, id: DeviceId, device: &Device) -> Devic
 
 #[compiled_here]
 impl Handler<api::AddToken> for Users {
-    async fn handle(&self, caller: &Caller, op: api::AddToken) -> Result<Enrolled, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddToken) -> Result<Enrolled> {
         let (name, spec) = (op.user.as_str(), op.body);
         let spec = spec.resolved()?;
         let state = caller.state().await?;
@@ -137,7 +136,7 @@ impl Handler<api::AddToken> for Users {
 
 #[compiled_here]
 impl Handler<api::AddPhone> for Users {
-    async fn handle(&self, caller: &Caller, op: api::AddPhone) -> Result<DeviceView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddPhone) -> Result<DeviceView> {
         let spec = op.body;
         let phone = parse_phone(&spec, None)?;
         let (user, _) =
@@ -149,7 +148,7 @@ impl Handler<api::AddPhone> for Users {
 /// Makes recovery codes. Codes of earlier sheets work until an administrator revokes them.
 #[compiled_here]
 impl Handler<api::AddCodes> for Users {
-    async fn handle(&self, caller: &Caller, op: api::AddCodes) -> Result<Sheet, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddCodes) -> Result<Sheet> {
         let (user, _) =
             caller.find_visible(&caller.state().await?, api::AddCodes::NEEDS, &op.user)?;
         codes_for(caller, user, op.body, addition).await
@@ -158,11 +157,7 @@ impl Handler<api::AddCodes> for Users {
 
 #[compiled_here]
 impl Handler<api::AddQuestions> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::AddQuestions,
-    ) -> Result<DeviceView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddQuestions) -> Result<DeviceView> {
         let (user, _) =
             caller.find_visible(&caller.state().await?, api::AddQuestions::NEEDS, &op.user)?;
         questions_for(caller, user, op.body, addition).await
@@ -171,7 +166,7 @@ impl Handler<api::AddQuestions> for Users {
 
 #[compiled_here]
 impl Handler<api::RemoveMethod> for Users {
-    async fn handle(&self, caller: &Caller, op: api::RemoveMethod) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveMethod) -> Result<()> {
         let state = caller.state().await?;
         let device = find_visible_device(caller, &state, &op.id)?;
         caller.propose(RevokeDevice { device }.into()).await?;
@@ -181,11 +176,7 @@ impl Handler<api::RemoveMethod> for Users {
 
 #[compiled_here]
 impl Handler<api::RenameMethod> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::RenameMethod,
-    ) -> Result<DeviceView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RenameMethod) -> Result<DeviceView> {
         let device = find_visible_device(caller, &caller.state().await?, &op.id)?;
         caller.propose(RenameDevice { device, label: op.body.label.trim().into() }.into()).await?;
         current_device(caller, device).await
@@ -195,11 +186,7 @@ impl Handler<api::RenameMethod> for Users {
 /// Moves a device to where two consecutive passcodes show it to be. Both are used up.
 #[compiled_here]
 impl Handler<api::ResyncToken> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ResyncToken,
-    ) -> Result<DeviceView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ResyncToken) -> Result<DeviceView> {
         let name = op.id.as_str();
         let state = caller.state().await?;
         let device = find_visible_device(caller, &state, name)?;
@@ -243,11 +230,7 @@ impl Handler<api::ResyncToken> for Users {
         Ok(device_view(&state, device, record))
     }
 
-    async fn recall(
-        &self,
-        caller: &Caller,
-        op: api::ResyncToken,
-    ) -> Result<DeviceView, AdminError> {
+    async fn recall(&self, caller: &Caller, op: api::ResyncToken) -> Result<DeviceView> {
         let device = find_visible_device(caller, &caller.state().await?, &op.id)?;
         current_device(caller, device).await
     }
@@ -255,21 +238,13 @@ impl Handler<api::ResyncToken> for Users {
 
 #[compiled_here]
 impl Handler<api::ListMethods> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListMethods,
-    ) -> Result<Vec<DeviceView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListMethods) -> Result<Vec<DeviceView>> {
         Ok(caller.call(self, api::ShowUser { user: op.user }).await?.record.devices)
     }
 }
 
 /// Without fingerprints, only the table of imports can remember the key of the revoked token `id`.
-async fn bar_before_upgrade(
-    caller: &Caller,
-    before: &State,
-    id: DeviceId,
-) -> Result<(), AdminError> {
+async fn bar_before_upgrade(caller: &Caller, before: &State, id: DeviceId) -> Result<()> {
     if before.rules().fingerprints_secrets {
         return Ok(());
     }
@@ -287,14 +262,14 @@ pub(crate) async fn codes_for(
     user: UserId,
     spec: CodesSpec,
     command: fn(UserId, NewDevice) -> Command,
-) -> Result<Sheet, AdminError> {
+) -> Result<Sheet> {
     if !(1..=RECOVERY_CODES_MAX).contains(&spec.count) {
         let reason =
             format!("the number of recovery codes must be between 1 and {RECOVERY_CODES_MAX}");
         return Err(AdminError::invalid(reason));
     }
     let codes = std::iter::repeat_with(|| Ok(new_code(caller.draw()?)));
-    let codes: Vec<String> = codes.take(spec.count).collect::<Result<_, AdminError>>()?;
+    let codes: Vec<String> = codes.take(spec.count).collect::<Result<_>>()?;
     let sheet = |id| Ok(sheet_of(id, &codes));
     let device = add_other(caller, user, CODES_LABEL, sheet, command).await?;
     Ok(Sheet { device, codes: codes.iter().map(|code| auth::in_groups(code)).collect() })
@@ -305,7 +280,7 @@ pub(crate) async fn questions_for(
     user: UserId,
     spec: QuestionsSpec,
     command: fn(UserId, NewDevice) -> Command,
-) -> Result<DeviceView, AdminError> {
+) -> Result<DeviceView> {
     let state = caller.state().await?;
     // Before the answers are hashed.
     if spec.questions.len() > QUESTIONS_MAX {
@@ -348,9 +323,9 @@ async fn add_other(
     caller: &Caller,
     user: UserId,
     label: &str,
-    kind: impl FnOnce(DeviceId) -> Result<Kind, AdminError>,
+    kind: impl FnOnce(DeviceId) -> Result<Kind>,
     command: fn(UserId, NewDevice) -> Command,
-) -> Result<DeviceView, AdminError> {
+) -> Result<DeviceView> {
     let id = DeviceId(caller.draw()?);
     let (serial, label) = ("".into(), label.trim().into());
     let device = NewDevice { id, serial, label, kind: kind(id)? };
@@ -364,7 +339,7 @@ pub(crate) fn check_new_key(
     state: &State,
     user: &User,
     key: (&[u8], Algorithm),
-) -> Result<(), AdminError> {
+) -> Result<()> {
     match token_with_key(caller, state, user, key)? {
         Some(_) => Err(AdminError::invalid("the user already has a method with this secret key")),
         None => Ok(()),
@@ -372,12 +347,7 @@ pub(crate) fn check_new_key(
 }
 
 /// Whether the user has a token with the key in `spec`. True if `spec` has no key.
-pub fn holds(
-    caller: &Caller,
-    state: &State,
-    user: &User,
-    spec: DeviceSpec,
-) -> Result<bool, AdminError> {
+pub fn holds(caller: &Caller, state: &State, user: &User, spec: DeviceSpec) -> Result<bool> {
     let spec = spec.resolved()?;
     let key = spec.key.as_deref().map(parse_key).transpose()?;
     let Some(key) = key else { return Ok(true) };
@@ -390,7 +360,7 @@ pub(crate) fn token_with_key(
     state: &State,
     user: &User,
     (key, algorithm): (&[u8], Algorithm),
-) -> Result<Option<DeviceId>, AdminError> {
+) -> Result<Option<DeviceId>> {
     for (id, device) in state.devices_of(user) {
         let Some((held, oath)) = device.key().zip(device.oath()) else { continue };
         let held = caller.keys.open(Owner::DeviceKey(id), held)?;
@@ -402,10 +372,7 @@ pub(crate) fn token_with_key(
 }
 
 /// Returns the command's data for `spec`, and the key before it was sealed.
-pub fn new_device(
-    caller: &Caller,
-    spec: &DeviceSpec,
-) -> Result<(NewDevice, Zeroizing<Vec<u8>>), AdminError> {
+pub fn new_device(caller: &Caller, spec: &DeviceSpec) -> Result<(NewDevice, Zeroizing<Vec<u8>>)> {
     device_with_key(caller, spec, spec.key.as_deref().map(parse_key).transpose()?)
 }
 
@@ -414,7 +381,7 @@ pub(crate) fn device_with_key(
     caller: &Caller,
     spec: &DeviceSpec,
     key: Option<Zeroizing<Vec<u8>>>,
-) -> Result<(NewDevice, Zeroizing<Vec<u8>>), AdminError> {
+) -> Result<(NewDevice, Zeroizing<Vec<u8>>)> {
     let id = DeviceId(caller.context.record_id(caller.draw()?));
     let key = match key {
         Some(key) => key,
@@ -452,11 +419,7 @@ pub(crate) fn device_with_key(
 }
 
 /// A device by its id or serial number. For a role for some groups, those of other users are not there.
-pub(crate) fn find_visible_device(
-    caller: &Caller,
-    state: &State,
-    name: &str,
-) -> Result<DeviceId, AdminError> {
+pub(crate) fn find_visible_device(caller: &Caller, state: &State, name: &str) -> Result<DeviceId> {
     let id = find_device(state, name)?;
     let owner = state.device(id).and_then(|device| state.user(device.user?));
     match owner.zip(state.reach(&caller.context.actor, Permission::HelpUsers).ok()) {
@@ -472,14 +435,14 @@ pub(crate) fn sheet_of(id: DeviceId, codes: &[String]) -> Kind {
 }
 
 /// A phone to enrol along with its user.
-pub(crate) fn new_phone(spec: &PhoneSpec) -> Result<NewDevice, AdminError> {
+pub(crate) fn new_phone(spec: &PhoneSpec) -> Result<NewDevice> {
     let kind = Kind::Phone(parse_phone(spec, None)?);
     let label = spec.label.trim().into();
     Ok(NewDevice { id: DeviceId(random::bytes()?), serial: "".into(), label, kind })
 }
 
 /// A device by its id or serial number.
-pub(crate) fn find_device(state: &State, name: &str) -> Result<DeviceId, AdminError> {
+pub(crate) fn find_device(state: &State, name: &str) -> Result<DeviceId> {
     let id = parse_id(name);
     if id.as_ref().is_ok_and(|id| state.device(*id).is_some()) {
         return id;

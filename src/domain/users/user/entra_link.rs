@@ -1,6 +1,6 @@
 //! The accounts that users have in Microsoft Entra: see [`State::entra_match`].
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, EntraAccountOrigin, EntraAccountView};
 use watchword_base::compiled_here;
 use watchword_core::Refusal;
@@ -17,7 +17,7 @@ impl Handler<api::ListEntraAccounts> for Users {
         &self,
         caller: &Caller,
         op: api::ListEntraAccounts,
-    ) -> Result<Vec<EntraAccountView>, AdminError> {
+    ) -> Result<Vec<EntraAccountView>> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::ListEntraAccounts::NEEDS, &op.user)?;
         Ok(views(&state, user))
@@ -26,7 +26,7 @@ impl Handler<api::ListEntraAccounts> for Users {
 
 #[compiled_here]
 impl Handler<api::LinkEntraAccount> for Users {
-    async fn handle(&self, caller: &Caller, op: api::LinkEntraAccount) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::LinkEntraAccount) -> Result<()> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::LinkEntraAccount::NEEDS, &op.user)?;
         let (tenant, object) = (guid(&op.body.tenant).into(), guid(&op.body.object).into());
@@ -45,7 +45,7 @@ impl Handler<api::LinkEntraAccount> for Users {
 
 #[compiled_here]
 impl Handler<api::UnlinkEntraAccount> for Users {
-    async fn handle(&self, caller: &Caller, op: api::UnlinkEntraAccount) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::UnlinkEntraAccount) -> Result<()> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::UnlinkEntraAccount::NEEDS, &op.user)?;
         let object = guid(&op.object);

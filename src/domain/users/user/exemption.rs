@@ -2,7 +2,7 @@
 
 use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::user::end_date::{last_day, parse_end_date};
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, ExemptionTarget, UserExemptionSpec, UserExemptionView};
 use watchword_base::{clock, compiled_here};
 use watchword_core::access::permission::Permission;
@@ -19,7 +19,7 @@ impl Handler<api::ListUserExemptions> for Users {
         &self,
         caller: &Caller,
         op: api::ListUserExemptions,
-    ) -> Result<Vec<UserExemptionView>, AdminError> {
+    ) -> Result<Vec<UserExemptionView>> {
         let state = caller.state_for(api::ListUserExemptions::NEEDS).await?;
         let only = match &op.query.user {
             Some(name) => Some(caller.find_visible(&state, Permission::SeeUsers, name)?.0),
@@ -40,11 +40,7 @@ impl Handler<api::ListUserExemptions> for Users {
 
 #[compiled_here]
 impl Handler<api::ExemptUser> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ExemptUser,
-    ) -> Result<UserExemptionView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ExemptUser) -> Result<UserExemptionView> {
         let state = caller.state_for(api::ExemptUser::NEEDS).await?;
         let (user, _) = caller.find_visible(&state, Permission::EditUsers, &op.user)?;
         let UserExemptionSpec { application, policy, until: date, reason } = op.body;
@@ -69,7 +65,7 @@ impl Handler<api::ExemptUser> for Users {
 
 #[compiled_here]
 impl Handler<api::UnexemptUser> for Users {
-    async fn handle(&self, caller: &Caller, op: api::UnexemptUser) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::UnexemptUser) -> Result<()> {
         let state = caller.state_for(api::UnexemptUser::NEEDS).await?;
         let (user, _) = caller.find_visible(&state, Permission::EditUsers, &op.user)?;
         let scope = find_scope(&state, op.query)?;
@@ -77,10 +73,7 @@ impl Handler<api::UnexemptUser> for Users {
     }
 }
 
-pub(crate) fn find_scope(
-    state: &State,
-    target: ExemptionTarget,
-) -> Result<ExemptionScope, AdminError> {
+pub(crate) fn find_scope(state: &State, target: ExemptionTarget) -> Result<ExemptionScope> {
     match (target.application, target.policy) {
         (Some(name), None) => Ok(ExemptionScope::Client(find_client(state, &name)?.0)),
         (None, Some(name)) => {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use watchword_admin_kit::history::user_records::RecordOwner;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::{self as api, FormerUser};
 use watchword_base::clock::rfc3339;
 use watchword_cluster::{Cluster, HistoryError, Order};
@@ -92,7 +92,7 @@ pub(super) fn former_users(
 }
 
 /// The person whom a name or an id means. A present user comes first.
-pub async fn person(caller: &Caller, state: &State, name: &str) -> Result<UserId, AdminError> {
+pub async fn person(caller: &Caller, state: &State, name: &str) -> Result<UserId> {
     let unknown = || AdminError::NotFound { what: "user", name: name.to_owned() };
     match caller.find_visible(state, Permission::EditUsers, name) {
         Ok((id, _)) => return Ok(id),
@@ -119,7 +119,7 @@ pub async fn person(caller: &Caller, state: &State, name: &str) -> Result<UserId
 
 /// Deletes a user, and has the nodes erase their records about the person. The same for somebody
 /// who was deleted earlier.
-pub(super) async fn erase_person(caller: &Caller, name: &str) -> Result<(), AdminError> {
+pub(super) async fn erase_person(caller: &Caller, name: &str) -> Result<()> {
     let state = caller.state_for(api::DeleteUser::NEEDS).await?;
     let user = person(caller, &state, name).await?;
     caller.propose(ErasePerson { user }.into()).await
@@ -130,7 +130,7 @@ pub async fn find_former_users(
     caller: &Caller,
     state: State,
     name: &str,
-) -> Result<Vec<FormerUser>, AdminError> {
+) -> Result<Vec<FormerUser>> {
     let (wanted, id) = (RecordOwner::formerly_called(name)?, name.parse().ok());
     let cluster = caller.cluster.clone();
     let read = watchword_cluster::off_thread(move || former_users(&cluster, &state, &wanted, id));

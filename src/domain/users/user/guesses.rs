@@ -1,7 +1,7 @@
 //! The guess budget of a user: what administrators see of it, and its reset.
 
 use watchword_admin_kit::search::user_flag::is_suspicious;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, GuessesView, UserView};
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
@@ -15,7 +15,7 @@ use crate::Users;
 
 #[compiled_here]
 impl Handler<api::ResetGuesses> for Users {
-    async fn handle(&self, caller: &Caller, op: api::ResetGuesses) -> Result<UserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ResetGuesses) -> Result<UserView> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::ResetGuesses::NEEDS, &op.user)?;
         caller.propose(ResetGuesses { user, reason: op.query.reason.into() }.into()).await?;

@@ -1,6 +1,6 @@
 //! What a help desk does for a user: blocks, bypasses and PINs.
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, PinView, UserView};
 use watchword_auth::PinError;
 use watchword_base::{clock, compiled_here};
@@ -20,7 +20,7 @@ use crate::Users;
 
 #[compiled_here]
 impl Handler<api::BlockUser> for Users {
-    async fn handle(&self, caller: &Caller, op: api::BlockUser) -> Result<UserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::BlockUser) -> Result<UserView> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::BlockUser::NEEDS, &op.user)?;
         let for_ms = block_duration_ms(&state, &op.body)?;
@@ -47,7 +47,7 @@ impl Handler<api::BlockUser> for Users {
 }
 
 /// How long a block lasts. `None`: until the user is unblocked.
-fn block_duration_ms(state: &State, spec: &api::BlockSpec) -> Result<Option<u64>, AdminError> {
+fn block_duration_ms(state: &State, spec: &api::BlockSpec) -> Result<Option<u64>> {
     match (spec.seconds, spec.until_unblocked) {
         (Some(_), true) => {
             Err(AdminError::invalid("specify either seconds or until_unblocked, not both"))
@@ -68,7 +68,7 @@ pub(crate) fn needs_unblocking(state: &State, (id, user): UserEntry<'_>, now: Ti
 
 #[compiled_here]
 impl Handler<api::UnblockUser> for Users {
-    async fn handle(&self, caller: &Caller, op: api::UnblockUser) -> Result<UserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::UnblockUser) -> Result<UserView> {
         let state = caller.state().await?;
         let (user, held) = caller.find_visible(&state, api::UnblockUser::NEEDS, &op.user)?;
         let (reason, by) = (op.query.reason.into(), caller.caller_name(&state));
@@ -85,7 +85,7 @@ impl Handler<api::UnblockUser> for Users {
 
 #[compiled_here]
 impl Handler<api::DismissFraudReport> for Users {
-    async fn handle(&self, caller: &Caller, op: api::DismissFraudReport) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::DismissFraudReport) -> Result<()> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::DismissFraudReport::NEEDS, &op.user)?;
         caller.propose(DismissFraudReport { user }.into()).await
@@ -94,7 +94,7 @@ impl Handler<api::DismissFraudReport> for Users {
 
 #[compiled_here]
 impl Handler<api::BypassUser> for Users {
-    async fn handle(&self, caller: &Caller, op: api::BypassUser) -> Result<UserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::BypassUser) -> Result<UserView> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::BypassUser::NEEDS, &op.user)?;
         let seconds = op.body.seconds.unwrap_or(state.settings().bypass_seconds());
@@ -111,11 +111,7 @@ impl Handler<api::BypassUser> for Users {
 
 #[compiled_here]
 impl Handler<api::WithdrawBypass> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::WithdrawBypass,
-    ) -> Result<UserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::WithdrawBypass) -> Result<UserView> {
         let state = caller.state().await?;
         let (user, held) = caller.find_visible(&state, api::WithdrawBypass::NEEDS, &op.user)?;
         // A bypass that ends at once replaces it.
@@ -131,7 +127,7 @@ impl Handler<api::WithdrawBypass> for Users {
 
 #[compiled_here]
 impl Handler<api::SetPin> for Users {
-    async fn handle(&self, caller: &Caller, op: api::SetPin) -> Result<PinView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::SetPin) -> Result<PinView> {
         let state = caller.state().await?;
         let (id, _) = caller.find_visible(&state, api::SetPin::NEEDS, &op.user)?;
         let pin = match op.body.pin {
@@ -159,7 +155,7 @@ impl Handler<api::SetPin> for Users {
 
 #[compiled_here]
 impl Handler<api::RemovePin> for Users {
-    async fn handle(&self, caller: &Caller, op: api::RemovePin) -> Result<UserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemovePin) -> Result<UserView> {
         let (user, _) =
             caller.find_visible(&caller.state().await?, api::RemovePin::NEEDS, &op.user)?;
         let change = UserChange { pin: Some(None), ..UserChange::default() };
@@ -168,11 +164,7 @@ impl Handler<api::RemovePin> for Users {
     }
 }
 
-async fn draw_pin(
-    caller: &Caller,
-    state: &State,
-    id: UserId,
-) -> Result<Zeroizing<String>, AdminError> {
+async fn draw_pin(caller: &Caller, state: &State, id: UserId) -> Result<Zeroizing<String>> {
     let length = usize::try_from(state.settings().pin_digits_min()).unwrap_or_default();
     loop {
         let bytes = caller.draw::<{ *PIN_DIGITS.end() as usize }>()?;

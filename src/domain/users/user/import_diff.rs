@@ -4,7 +4,7 @@
 //! that runs as a job shows the same differences, and can apply them.
 
 use watchword_admin_kit::user::end_date::{end_date_text, parse_end_date};
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, Comparison, GIVEN_NAME, ImportRow, SURNAME, parse_phone};
 use watchword_base::{clock, compiled_here};
 use watchword_core::time::Timestamp;
@@ -25,14 +25,10 @@ use crate::Users;
 /// So only a missing password is a difference.
 #[compiled_here]
 impl Handler<api::CompareUsers> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::CompareUsers,
-    ) -> Result<Vec<Vec<String>>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::CompareUsers) -> Result<Vec<Vec<String>>> {
         let Comparison { columns, rows } = op.body;
         let state = caller.state_for(api::CompareUsers::NEEDS).await?;
-        let compare = |row: &ImportRow| -> Result<_, AdminError> {
+        let compare = |row: &ImportRow| -> Result<_> {
             let name = FullName::canonical(&row.user.username)?;
             let id =
                 state.namesake(&name).filter(|id| state.has_domain_of(*id, &row.user.username));
@@ -115,7 +111,7 @@ impl RowDifferences {
         &mut self,
         state: &State,
         (id, user): UserEntry<'_>,
-    ) -> Result<Vec<Refusal>, AdminError> {
+    ) -> Result<Vec<Refusal>> {
         let mut refusals = Vec::new();
         let mut passes = |check: Result<(), Refusal>| check.map_err(|it| refusals.push(it)).is_ok();
         self.edit.join.retain(|group| passes(state.check_imported_join(id, group)));

@@ -5,7 +5,7 @@ use std::time::Duration;
 use watchword_admin_kit::mail::invitation::{invitation_mail, invitation_url, usual_ms};
 use watchword_admin_kit::mail::reminder::{code_of, start_reminders};
 use watchword_admin_kit::user::method::parse_id;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, Invitation, InvitationView, UserView};
 use watchword_auth::code_digest;
 use watchword_base::clock::{self, rfc3339};
@@ -34,7 +34,7 @@ pub(crate) const OUTRANKS_MAIL: &str = "administrators with fewer permissions th
 /// even if no mail server accepts the mail with the link.
 #[compiled_here]
 impl Handler<api::InviteUser> for Users {
-    async fn handle(&self, caller: &Caller, op: api::InviteUser) -> Result<Invitation, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::InviteUser) -> Result<Invitation> {
         let spec = op.body;
         let state = caller.state().await?;
         let (user, record) = caller.find_visible(&state, api::InviteUser::NEEDS, &op.user)?;
@@ -112,11 +112,7 @@ impl Handler<api::InviteUser> for Users {
 
 #[compiled_here]
 impl Handler<api::WithdrawInvitation> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::WithdrawInvitation,
-    ) -> Result<UserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::WithdrawInvitation) -> Result<UserView> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::WithdrawInvitation::NEEDS, &op.user)?;
         let command = WithdrawInvitation { user }.into();
@@ -131,11 +127,7 @@ impl Handler<api::WithdrawInvitation> for Users {
 /// A code has 80 random bits, so nobody finds one by trying.
 #[compiled_here]
 impl Handler<api::LookUpInvitation> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::LookUpInvitation,
-    ) -> Result<InvitationView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::LookUpInvitation) -> Result<InvitationView> {
         let state = caller.state().await?;
         let digest = code_digest(&caller.keys, &op.body.code)?;
         let invitation = state.activations().get(&digest, clock::now());
@@ -158,11 +150,7 @@ impl Handler<api::LookUpInvitation> for Users {
 
 #[compiled_here]
 impl Handler<api::ChooseFirstPassword> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ChooseFirstPassword,
-    ) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ChooseFirstPassword) -> Result<()> {
         let state = caller.state().await?;
         let typed = Zeroizing::new(op.body.password);
         let digest = code_digest(&caller.keys, &op.body.code)?;
@@ -198,7 +186,7 @@ pub(crate) async fn mail_invitation(
 }
 
 /// Refuses to invite somebody who cannot sign in any more.
-pub(crate) fn check_not_expired(user: &User) -> Result<(), AdminError> {
+pub(crate) fn check_not_expired(user: &User) -> Result<()> {
     if user.has_ended(clock::now()) {
         let reason = "cannot invite this user: the account has expired; change its end date first";
         return Err(AdminError::Conflict(reason.to_owned()));
@@ -207,7 +195,7 @@ pub(crate) fn check_not_expired(user: &User) -> Result<(), AdminError> {
 }
 
 /// Refuses an invitation that `user` could not use.
-pub(crate) fn check_usable(state: &State, user: &User) -> Result<(), AdminError> {
+pub(crate) fn check_usable(state: &State, user: &User) -> Result<()> {
     let Some(why) = state.invitation_dead_end(user) else { return Ok(()) };
     Err(AdminError::Conflict(format!(
         "cannot invite this user: the code works only with the password, in the portal \

@@ -12,6 +12,7 @@ mod guesses;
 pub(crate) mod help_desk;
 pub(crate) mod import;
 pub(crate) mod import_diff;
+pub(crate) mod import_row;
 pub(crate) mod invitation;
 pub(crate) mod method_strength;
 pub(crate) mod name;
@@ -32,7 +33,7 @@ use watchword_admin_kit::search::user_flag::is_unreachable;
 use watchword_admin_kit::source::user_source_view;
 use watchword_admin_kit::user::end_date::{last_day, parse_end_date};
 use watchword_admin_kit::user::parse_language;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, AttributeValues, UserEdit, UserSpec, UserState, UserView, Versioned,
 };
@@ -66,7 +67,7 @@ use crate::self_service::password::field_error;
 
 #[compiled_here]
 impl Handler<api::AddUser> for Users {
-    async fn handle(&self, caller: &Caller, op: api::AddUser) -> Result<UserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddUser) -> Result<UserView> {
         let state = caller.state_for(api::AddUser::NEEDS).await?;
         check_first_password(caller, &op.body).await?;
         let (id, command) = addition(caller, &state, op.body, Vec::new(), false).await?;
@@ -77,11 +78,7 @@ impl Handler<api::AddUser> for Users {
 
 #[compiled_here]
 impl Handler<api::ShowUser> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowUser,
-    ) -> Result<Versioned<UserView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowUser) -> Result<Versioned<UserView>> {
         let state = caller.state().await?;
         let (id, user) = caller.find_visible(&state, api::ShowUser::NEEDS, &op.user)?;
         let is_permitted = caller.is_permitted(&state, api::ListAttempts::NEEDS, Some(id));
@@ -101,11 +98,7 @@ impl Handler<api::ShowUser> for Users {
 
 #[compiled_here]
 impl Handler<api::EditUser> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::EditUser,
-    ) -> Result<Versioned<UserView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EditUser) -> Result<Versioned<UserView>> {
         let name = op.user.as_str();
         let state = caller.state().await?;
         let (id, record) = caller.find_visible(&state, api::EditUser::NEEDS, name)?;
@@ -184,18 +177,14 @@ impl Handler<api::EditUser> for Users {
         Ok(versioned(&RecordVersion::user(&state, id), view(&state, id, user)))
     }
 
-    async fn recall(
-        &self,
-        caller: &Caller,
-        op: api::EditUser,
-    ) -> Result<Versioned<UserView>, AdminError> {
+    async fn recall(&self, caller: &Caller, op: api::EditUser) -> Result<Versioned<UserView>> {
         caller.call(self, api::ShowUser { user: op.body.username.unwrap_or(op.user) }).await
     }
 }
 
 #[compiled_here]
 impl Handler<api::DeleteUser> for Users {
-    async fn handle(&self, caller: &Caller, op: api::DeleteUser) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::DeleteUser) -> Result<()> {
         if op.query.erase {
             return erase_person(caller, &op.user).await;
         }
@@ -208,19 +197,11 @@ impl Handler<api::DeleteUser> for Users {
 /// Its body has blank values for the fields that the caller has left out.
 #[compiled_here]
 impl Handler<api::ReplaceUser> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ReplaceUser,
-    ) -> Result<Versioned<UserView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ReplaceUser) -> Result<Versioned<UserView>> {
         self.handle(caller, api::EditUser { user: op.user, body: op.body }).await
     }
 
-    async fn recall(
-        &self,
-        caller: &Caller,
-        op: api::ReplaceUser,
-    ) -> Result<Versioned<UserView>, AdminError> {
+    async fn recall(&self, caller: &Caller, op: api::ReplaceUser) -> Result<Versioned<UserView>> {
         self.recall(caller, api::EditUser { user: op.user, body: op.body }).await
     }
 }
@@ -232,7 +213,7 @@ pub async fn addition(
     mut spec: UserSpec,
     devices: Vec<NewDevice>,
     is_shared: bool,
-) -> Result<(UserId, Command), AdminError> {
+) -> Result<(UserId, Command)> {
     let aliases = std::mem::take(&mut spec.aliases);
     let NewNames { shown, others } = new_names(state, &spec.username, &aliases, is_shared)?;
     let user = new_user(caller, state, spec).await?;
@@ -243,7 +224,7 @@ pub async fn addition(
 }
 
 /// The user for `spec`: with a new id, and the password hashed and sealed.
-async fn new_user(caller: &Caller, state: &State, spec: UserSpec) -> Result<AddUser, AdminError> {
+async fn new_user(caller: &Caller, state: &State, spec: UserSpec) -> Result<AddUser> {
     let end = spec.valid_until.map(|date| parse_end_date(state, "valid_until", &date, None));
     let valid_until = end.transpose()?.flatten();
     let attributes = spec.attributes.unwrap_or_default();
@@ -285,7 +266,7 @@ async fn new_user(caller: &Caller, state: &State, spec: UserSpec) -> Result<AddU
 }
 
 /// Checks the password that somebody has chosen for a new user. Imports keep the passwords that users have.
-pub async fn check_first_password(caller: &Caller, spec: &UserSpec) -> Result<(), AdminError> {
+pub async fn check_first_password(caller: &Caller, spec: &UserSpec) -> Result<()> {
     let UserSpec { username, full_name, mail, password: Some(password), .. } = spec else {
         return Ok(());
     };
@@ -296,7 +277,7 @@ async fn check_chosen_password(
     caller: &Caller,
     password: &str,
     owner: PasswordOwner<'_>,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     check_password_length(password)?;
     caller.logins.factors.check_password_strength(password, owner).await?.map_err(field_error)
 }
@@ -308,7 +289,7 @@ async fn sealed_password(
     id: UserId,
     password: String,
     mschap: bool,
-) -> Result<NewPassword, AdminError> {
+) -> Result<NewPassword> {
     let password = Zeroizing::new(password);
     check_password_length(&password)?;
     Ok(caller.logins.factors.hashed_password(id, &password, mschap).await?)
@@ -319,7 +300,7 @@ fn sealed_hashes(
     id: UserId,
     hash: &[u8],
     nt_hash: Option<&NtHash>,
-) -> Result<NewPassword, AdminError> {
+) -> Result<NewPassword> {
     let seal_nt = |hash: &NtHash| caller.keys.seal(Owner::UserNtHash(id), hash.as_bytes());
     Ok(NewPassword {
         hash: caller.keys.seal(Owner::UserPassword(id), hash)?,
@@ -329,7 +310,7 @@ fn sealed_hashes(
 }
 
 /// The user with this id, who may have another name by now.
-pub(crate) async fn user_by_id(caller: &Caller, id: UserId) -> Result<UserView, AdminError> {
+pub(crate) async fn user_by_id(caller: &Caller, id: UserId) -> Result<UserView> {
     let state = caller.state().await?;
     let user = state.user(id).ok_or(Refusal::UserUnknown)?;
     caller.context.note_subject(id);
@@ -337,7 +318,7 @@ pub(crate) async fn user_by_id(caller: &Caller, id: UserId) -> Result<UserView, 
 }
 
 /// Refuses a password that is too short or too long.
-pub(crate) fn check_password_length(password: &str) -> Result<(), AdminError> {
+pub(crate) fn check_password_length(password: &str) -> Result<()> {
     let meant = Zeroizing::new(plain(password));
     if ![meant.as_str(), password].iter().all(|form| PASSWORD_BYTES.contains(&form.len())) {
         let reason = format!(
@@ -351,7 +332,7 @@ pub(crate) fn check_password_length(password: &str) -> Result<(), AdminError> {
 }
 
 /// An NT hash as Samba and FreeRADIUS write it.
-fn parse_nt_hash(text: &str) -> Result<NtHash, AdminError> {
+fn parse_nt_hash(text: &str) -> Result<NtHash> {
     let bytes = HEXLOWER_PERMISSIVE.decode(text.as_bytes()).map(Zeroizing::new);
     bytes
         .ok()
@@ -360,7 +341,7 @@ fn parse_nt_hash(text: &str) -> Result<NtHash, AdminError> {
 }
 
 /// A mail address, or nothing.
-fn checked_mail(text: &str) -> Result<Arc<str>, AdminError> {
+fn checked_mail(text: &str) -> Result<Arc<str>> {
     match text.trim() {
         mail if mail.is_empty() || is_mail_address(mail) => Ok(mail.into()),
         other => Err(AdminError::field("mail", format!("{other:?} is not a valid email address"))),
@@ -378,7 +359,7 @@ fn no_temporary_password() -> AdminError {
 }
 
 /// How a user wants to be asked; `None` for `any`.
-pub(crate) fn parse_method(text: &str) -> Result<Option<Method>, AdminError> {
+pub(crate) fn parse_method(text: &str) -> Result<Option<Method>> {
     if text == "any" {
         return Ok(None);
     }
@@ -389,7 +370,7 @@ pub(crate) fn parse_method(text: &str) -> Result<Option<Method>, AdminError> {
 }
 
 /// A user can only choose a method for which the user has a device.
-pub(crate) fn check_method(state: &State, user: &User, method: Method) -> Result<(), AdminError> {
+pub(crate) fn check_method(state: &State, user: &User, method: Method) -> Result<()> {
     let asks = |device: &Device| Method::of(device.factor()) == Some(method);
     match state.devices_of(user).any(|(_, device)| asks(device)) {
         true => Ok(()),
@@ -422,7 +403,7 @@ fn keeping_the_rest(
     id: UserId,
     change: &UserChange,
     attributes: &AttributeValues,
-) -> Result<(RecordVersion, Command), AdminError> {
+) -> Result<(RecordVersion, Command)> {
     let user = state.user(id).ok_or(Refusal::UserUnknown)?;
     let mut change = change.clone();
     if let Some(named) = &mut change.groups {
@@ -521,7 +502,7 @@ pub(crate) fn view(state: &State, id: UserId, user: &User) -> UserView {
 
 #[compiled_here]
 impl Handler<api::UnlinkUser> for Users {
-    async fn handle(&self, caller: &Caller, op: api::UnlinkUser) -> Result<UserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::UnlinkUser) -> Result<UserView> {
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::EditUser::NEEDS, &op.user)?;
         caller.propose(UnlinkUser { user }.into()).await?;

@@ -1,6 +1,6 @@
 //! The names of people: how a typed name becomes one, and further names.
 
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, UserView};
 use watchword_base::compiled_here;
 use watchword_core::State;
@@ -23,7 +23,7 @@ pub(crate) struct NewNames {
 
 #[compiled_here]
 impl Handler<api::EditNames> for Users {
-    async fn handle(&self, caller: &Caller, op: api::EditNames) -> Result<UserView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EditNames) -> Result<UserView> {
         let name = op.user.as_str();
         let state = caller.state().await?;
         let (user, _) = caller.find_visible(&state, api::EditNames::NEEDS, name)?;
@@ -51,7 +51,7 @@ pub(crate) fn new_names(
     typed: &str,
     aliases: &[String],
     is_shared: bool,
-) -> Result<NewNames, AdminError> {
+) -> Result<NewNames> {
     let name = username(typed)?;
     let others = aliases.iter().map(|alias| FullName::canonical(alias));
     let mut others = others.collect::<Result<Vec<_>, _>>()?;
@@ -67,7 +67,7 @@ pub(crate) fn new_names(
 }
 
 /// The name by which others will see the user `id`, who is to be called `typed`.
-pub(crate) fn shown_name(state: &State, id: UserId, typed: &str) -> Result<UserName, AdminError> {
+pub(crate) fn shown_name(state: &State, id: UserId, typed: &str) -> Result<UserName> {
     let name = username(typed)?;
     let is_free =
         state.occupant(name.bare().as_str()).is_ok_and(|one| one.is_none_or(|one| one == id));
@@ -75,11 +75,7 @@ pub(crate) fn shown_name(state: &State, id: UserId, typed: &str) -> Result<UserN
 }
 
 /// The user name after which a page of users begins: `name` is the last of the page before.
-pub(crate) fn first_after(
-    state: &State,
-    reach: &UserScope,
-    name: &str,
-) -> Result<UserName, AdminError> {
+pub(crate) fn first_after(state: &State, reach: &UserScope, name: &str) -> Result<UserName> {
     Ok(match state.named(name).filter(|(_, user)| reach.covers(Some(user))) {
         Some((_, user)) => user.name.clone(),
         // The user was deleted meanwhile, or the caller must not learn whose name this is.
@@ -88,6 +84,6 @@ pub(crate) fn first_after(
 }
 
 /// Reads the field `username`.
-fn username(typed: &str) -> Result<FullName, AdminError> {
+fn username(typed: &str) -> Result<FullName> {
     FullName::canonical(typed).map_err(|error| AdminError::field("username", error.to_string()))
 }

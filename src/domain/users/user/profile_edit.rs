@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_admin_kit::user::end_date::{end_date_text, parse_end_date};
 use watchword_admin_kit::user::parse_language;
 use watchword_api::AttributeValues;
@@ -172,7 +172,7 @@ impl ProfileEdit {
     }
 
     /// The change for `user`. It names all groups and attributes, so propose it only if the user is unchanged.
-    pub(crate) fn change(&self, state: &State, user: &User) -> Result<UserChange, AdminError> {
+    pub(crate) fn change(&self, state: &State, user: &User) -> Result<UserChange> {
         let [full_name, mail, language, valid_until] =
             self.texts().map(|(_, text)| text.map(|(_, after)| after.as_str()));
         let stays = |group: &&Arc<str>| !self.leave.iter().any(|one| one.as_str() == &***group);

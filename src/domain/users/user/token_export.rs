@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use data_encoding::BASE64;
 use watchword_admin_kit::user::method::parse_id;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, ExportPage, ExportedToken};
 use watchword_base::compiled_here;
 use watchword_core::State;
@@ -22,11 +22,7 @@ const PAGE_TOKENS: usize = 500;
 /// Hands out keys of tokens. Before that, all nodes record it with each token.
 #[compiled_here]
 impl Handler<api::ExportTokens> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ExportTokens,
-    ) -> Result<ExportPage, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ExportTokens) -> Result<ExportPage> {
         let after = op.body.after.as_deref().map(parse_id).transpose()?;
         let state = caller.state().await?;
         let mut tokens = tokens_after(&state, after);
@@ -57,7 +53,7 @@ fn exported(
     id: DeviceId,
     device: &Device,
     username: Option<String>,
-) -> Result<ExportedToken, AdminError> {
+) -> Result<ExportedToken> {
     let Kind::Oath { key, oath } = &device.kind else {
         return Err(AdminError::UnexpectedResult);
     };

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use watchword_admin_kit::find::find_user;
 use watchword_admin_kit::search::by_full_name;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, FoundToken, Page, TokenQuery, page_size};
 use watchword_base::compiled_here;
 use watchword_core::id::DeviceId;
@@ -22,11 +22,7 @@ type Tokens<'a> = Box<dyn Iterator<Item = (DeviceId, &'a Arc<Device>)> + 'a>;
 
 #[compiled_here]
 impl Handler<api::FindTokens> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::FindTokens,
-    ) -> Result<Page<FoundToken>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::FindTokens) -> Result<Page<FoundToken>> {
         let state = caller.state_for(api::FindTokens::NEEDS).await?;
         let reach = state.reach(&caller.context.actor, api::FindTokens::NEEDS)?;
         let TokenQuery { search, in_stock, after, limit } = op.query;
@@ -60,11 +56,7 @@ impl Handler<api::FindTokens> for Users {
 /// These are few, and seldom asked for, so there is no index of them.
 #[compiled_here]
 impl Handler<api::ListShortKeys> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListShortKeys,
-    ) -> Result<Page<FoundToken>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListShortKeys) -> Result<Page<FoundToken>> {
         let state = caller.state_for(api::ListShortKeys::NEEDS).await?;
         let reach = state.reach(&caller.context.actor, api::ListShortKeys::NEEDS)?;
         let is_covered = |device: &Device| {

@@ -1,7 +1,7 @@
 //! Tokens with serial numbers: imported from makers' files, kept in stock, given to users and taken
 //! back.
 
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, DeviceView, Page, RowOutcome, page_size};
 use watchword_base::compiled_here;
 use watchword_core::Refusal;
@@ -11,16 +11,13 @@ use watchword_keys::Owner;
 
 use super::device::{check_new_key, device_view, find_visible_device};
 use super::import::propose_rows;
-use super::token_import::token::{makers_token, rehearse};
+use super::token_import::token::makers_token;
 use crate::Users;
+use crate::user::import_row::rehearse;
 
 #[compiled_here]
 impl Handler<api::ListStock> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListStock,
-    ) -> Result<Page<DeviceView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListStock) -> Result<Page<DeviceView>> {
         let (after, limit) = (op.query.after.as_deref(), page_size(op.query.limit));
         let state = caller.state_for(api::ListStock::NEEDS).await?;
         let in_stock = state.numbered_after(after).filter(|(_, device)| device.user.is_none());
@@ -36,11 +33,7 @@ impl Handler<api::ListStock> for Users {
 /// would be. Answers in order.
 #[compiled_here]
 impl Handler<api::ImportTokens> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ImportTokens,
-    ) -> Result<Vec<RowOutcome>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ImportTokens) -> Result<Vec<RowOutcome>> {
         let rows = op.body;
         caller.fingerprinter.catch_up().await?;
         let state = caller.state_for(api::ImportTokens::NEEDS).await?;
@@ -61,11 +54,7 @@ impl Handler<api::ImportTokens> for Users {
 
 #[compiled_here]
 impl Handler<api::AssignToken> for Users {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::AssignToken,
-    ) -> Result<DeviceView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AssignToken) -> Result<DeviceView> {
         let device =
             find_visible_device(caller, &caller.state_for(api::AssignToken::NEEDS).await?, &op.id)?;
         let Some(username) = &op.body.username else {
@@ -91,10 +80,7 @@ impl Handler<api::AssignToken> for Users {
 }
 
 /// A device as it is now.
-pub(crate) async fn current_device(
-    caller: &Caller,
-    id: DeviceId,
-) -> Result<DeviceView, AdminError> {
+pub(crate) async fn current_device(caller: &Caller, id: DeviceId) -> Result<DeviceView> {
     let state = caller.state().await?;
     let device = state.device(id).ok_or(Refusal::DeviceUnknown)?;
     device.user.into_iter().for_each(|user| caller.context.note_subject(user));

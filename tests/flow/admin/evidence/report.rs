@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use tokio_util::sync::CancellationToken;
 use watchword_admin::BackgroundTask;
 use watchword_api::{self as api, EvidenceQuery, PeriodQuery, PeriodReport, SignInCount};
 use watchword_base::clock;

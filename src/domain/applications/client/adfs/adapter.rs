@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 use watchword_admin_kit::find::find_client;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, StatusView};
 use watchword_base::compiled_here;
 use watchword_core::state::State;
@@ -47,11 +47,7 @@ const FILES: &[(&str, &str)] = files![
 
 #[compiled_here]
 impl Handler<api::DownloadAdapter> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::DownloadAdapter,
-    ) -> Result<Vec<u8>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::DownloadAdapter) -> Result<Vec<u8>> {
         let state = caller.state_for(api::DownloadAdapter::NEEDS).await?;
         let (_, client) = find_client(&state, &op.name)?;
         let Some(farm) = client.adfs() else {

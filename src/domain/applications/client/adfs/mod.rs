@@ -6,7 +6,7 @@ mod zip;
 use std::sync::Arc;
 
 use url::Url;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, AdfsClientChange, AdfsClientView, Advice, ClientSetup, ClientView, Remedy,
     ReturnView, StatusView,
@@ -20,11 +20,7 @@ use crate::Applications;
 
 #[compiled_here]
 impl Handler<api::CheckReturnAddress> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::CheckReturnAddress,
-    ) -> Result<ReturnView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::CheckReturnAddress) -> Result<ReturnView> {
         let state = caller.state().await?;
         let mut farms = state.clients().filter_map(|(_, client)| client.adfs());
         Ok(ReturnView { allowed: farms.any(|farm| farm.has_page(&op.query.url)) })
@@ -32,10 +28,7 @@ impl Handler<api::CheckReturnAddress> for Applications {
 }
 
 /// Returns `old`, or a new farm, with these changes.
-pub(super) fn changed(
-    old: Option<&AdfsClient>,
-    change: &AdfsClientChange,
-) -> Result<AdfsClient, AdminError> {
+pub(super) fn changed(old: Option<&AdfsClient>, change: &AdfsClientChange) -> Result<AdfsClient> {
     let host = match (&change.federation_service, old) {
         (None, Some(old)) => old.host.clone(),
         (typed, _) => parse_host(typed.as_deref().unwrap_or_default())?,
@@ -47,7 +40,7 @@ pub(super) fn changed(
 
 /// The host in the name of a federation service, or in any address at it. The service's identifier
 /// begins with `http://`, although its pages never do.
-fn parse_host(typed: &str) -> Result<Arc<str>, AdminError> {
+fn parse_host(typed: &str) -> Result<Arc<str>> {
     let rest = typed.trim().split_once("://").map_or(typed.trim(), |(_, rest)| rest);
     let url = Url::parse(&format!("https://{rest}")).ok();
     let is_plain = |one: char| one.is_ascii_alphanumeric() || "-_.:[]".contains(one);

@@ -5,7 +5,7 @@
 use std::sync::LazyLock;
 
 use serde::Deserialize;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{ClientProtocol, ClientType, PolicyChange};
 use watchword_core::client::{Client, ClientKind, WebProtocol};
 
@@ -98,11 +98,11 @@ pub(super) struct Evidence {
 
 impl Entry {
     /// All entries, in the order in which they are listed.
-    pub(super) fn all() -> Result<&'static [Self], AdminError> {
+    pub(super) fn all() -> Result<&'static [Self]> {
         ENTRIES.as_deref().map_err(|why| AdminError::Conflict(why.clone()))
     }
 
-    pub(super) fn find(id: &str) -> Result<&'static Self, AdminError> {
+    pub(super) fn find(id: &str) -> Result<&'static Self> {
         let found = Self::all()?.iter().find(|entry| entry.id.eq_ignore_ascii_case(id));
         found.ok_or_else(|| AdminError::NotFound { what: "catalogue entry", name: id.to_owned() })
     }
@@ -118,7 +118,7 @@ impl Entry {
     }
 
     /// The entry that describes `client`, if there is one.
-    pub(in crate::client) fn of(client: &Client) -> Result<Option<&'static Self>, AdminError> {
+    pub(in crate::client) fn of(client: &Client) -> Result<Option<&'static Self>> {
         let all = Self::all()?;
         let called = |id: &str| all.iter().find(|entry| entry.id == id);
         // These entries also fit a client that was not added from the catalogue.

@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use watchword_admin_kit::directory::resolve_first_factor;
 use watchword_admin_kit::find::find_client;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, AdfsClientChange, CatalogueEntry, CatalogueSpec, ClientEdit, ClientProtocol,
     ClientSpec, ClientType, ClientView, ClientWithSecret, KeySpec, LdapClientChange,
@@ -38,11 +38,7 @@ const NO_ADDRESS: &str = "Web applications redirect users to the public URL, whi
 
 #[compiled_here]
 impl Handler<api::ListCatalogue> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListCatalogue,
-    ) -> Result<Vec<CatalogueEntry>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListCatalogue) -> Result<Vec<CatalogueEntry>> {
         let state = caller.state_for(api::ListCatalogue::NEEDS).await?;
         let view = |entry: &Entry| {
             let obstacle = if lacks_address(&state, entry) { NO_ADDRESS } else { "" };
@@ -66,11 +62,7 @@ impl Handler<api::ListCatalogue> for Applications {
 
 #[compiled_here]
 impl Handler<api::AddFromCatalogue> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::AddFromCatalogue,
-    ) -> Result<ClientWithSecret, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddFromCatalogue) -> Result<ClientWithSecret> {
         let (entry, spec) = (Entry::find(&op.entry)?, op.body);
         let state = caller.state().await?;
         if lacks_address(&state, entry) {
@@ -125,22 +117,14 @@ impl Handler<api::AddFromCatalogue> for Applications {
 
 #[compiled_here]
 impl Handler<api::RenewSecret> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::RenewSecret,
-    ) -> Result<ClientWithSecret, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RenewSecret) -> Result<ClientWithSecret> {
         replace_secret(caller, op.name, OLD_SECRET_SECONDS).await
     }
 }
 
 #[compiled_here]
 impl Handler<api::RevokeSecret> for Applications {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::RevokeSecret,
-    ) -> Result<ClientWithSecret, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RevokeSecret) -> Result<ClientWithSecret> {
         replace_secret(caller, op.name, 0).await
     }
 }
@@ -149,7 +133,7 @@ async fn replace_secret(
     caller: &Caller,
     name: String,
     keep_old_secret_seconds: u64,
-) -> Result<ClientWithSecret, AdminError> {
+) -> Result<ClientWithSecret> {
     let state = caller.state().await?;
     let (_, client) = find_client(&state, &name)?;
     let (protocol, shared_secret) = match client.web().map(|web| &web.protocol) {
@@ -185,11 +169,7 @@ async fn replace_secret(
 }
 
 /// Adds an application that shows the recipe of `entry`, but gets none of its defaults.
-pub async fn add_with_recipe(
-    caller: &Caller,
-    spec: ClientSpec,
-    entry: &str,
-) -> Result<(), AdminError> {
+pub async fn add_with_recipe(caller: &Caller, spec: ClientSpec, entry: &str) -> Result<()> {
     let entry = Entry::find(entry)?;
     if entry.kind != spec.protocol.kind() {
         let reason = format!("catalogue entry {} is for protocol {}", entry.id, entry.kind);
@@ -199,7 +179,7 @@ pub async fn add_with_recipe(
 }
 
 /// 120 bits as 24 letters and digits: some gateways take no other characters, and at most 31.
-pub(super) fn draw_shared_secret(caller: &Caller) -> Result<String, AdminError> {
+pub(super) fn draw_shared_secret(caller: &Caller) -> Result<String> {
     Ok(BASE32_NOPAD.encode(&caller.draw::<15>()?).to_lowercase())
 }
 
@@ -208,7 +188,7 @@ async fn with_setup(
     application: ClientView,
     entry: Option<&Entry>,
     secret: Option<String>,
-) -> Result<ClientWithSecret, AdminError> {
+) -> Result<ClientWithSecret> {
     let state = caller.state().await?;
     let client = find_client(&state, &application.name)?;
     let setup = setup_of(caller, &state, client, entry, secret.as_deref()).await?;
@@ -254,7 +234,7 @@ fn first_factors(state: &State, entry: &Entry) -> Vec<String> {
 }
 
 /// `change`, with `defaults` for the fields that it leaves out.
-fn with_defaults<T>(change: &T, defaults: &T) -> Result<T, AdminError>
+fn with_defaults<T>(change: &T, defaults: &T) -> Result<T>
 where
     T: Serialize + DeserializeOwned,
 {
@@ -266,11 +246,7 @@ where
     serde_json::from_value(merged).map_err(|_| AdminError::UnexpectedResult)
 }
 
-fn protocol(
-    entry: &Entry,
-    spec: &CatalogueSpec,
-    secret: &str,
-) -> Result<ClientProtocol, AdminError> {
+fn protocol(entry: &Entry, spec: &CatalogueSpec, secret: &str) -> Result<ClientProtocol> {
     let refuse = |name, reason: &str| Err(AdminError::field(name, reason));
     let is_web = entry.kind.is_web();
     let has_addresses = !is_web && !matches!(entry.kind, ClientType::Sdk | ClientType::Adfs);

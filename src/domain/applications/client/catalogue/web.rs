@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use url::Url;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{CatalogueSpec, ClientProtocol, ClientType, SSO_PATH, quoted, sso_url};
 use watchword_core::client::{Client, WebProtocol};
 use watchword_core::state::State;
@@ -12,7 +12,7 @@ use super::with_defaults;
 
 /// What a new application of this entry has: the entry's settings, and the addresses of the entry or
 /// else of `spec`.
-pub(super) fn protocol(entry: &Entry, spec: &CatalogueSpec) -> Result<ClientProtocol, AdminError> {
+pub(super) fn protocol(entry: &Entry, spec: &CatalogueSpec) -> Result<ClientProtocol> {
     let Some(preset) = entry.protocol.clone().filter(|_| entry.sets_urls()) else {
         return from_spec(entry, spec);
     };
@@ -29,7 +29,7 @@ pub(super) fn protocol(entry: &Entry, spec: &CatalogueSpec) -> Result<ClientProt
 }
 
 /// What `spec` says, and the entry's settings for the rest.
-fn from_spec(entry: &Entry, spec: &CatalogueSpec) -> Result<ClientProtocol, AdminError> {
+fn from_spec(entry: &Entry, spec: &CatalogueSpec) -> Result<ClientProtocol> {
     let given = spec.protocol.as_ref().filter(|given| given.kind() == entry.kind);
     match (given, &entry.protocol) {
         (Some(ClientProtocol::Saml(given)), Some(ClientProtocol::Saml(preset))) => {
@@ -51,7 +51,7 @@ fn at_host(
     mut protocol: ClientProtocol,
     entry: &Entry,
     spec: &CatalogueSpec,
-) -> Result<ClientProtocol, AdminError> {
+) -> Result<ClientProtocol> {
     let (origin, origin_with_port) = origins(spec.host.as_deref().unwrap_or_default())?;
     let profile = spec.profile.as_deref().unwrap_or_default().trim();
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
@@ -120,7 +120,7 @@ fn needs_of(entry: &Entry) -> &'static str {
 
 /// The origin of a host as browsers write it, and the same with its port even if that is the usual one.
 /// People may also paste the address of its first page.
-fn origins(host: &str) -> Result<(String, String), AdminError> {
+fn origins(host: &str) -> Result<(String, String)> {
     let host = host.trim();
     let url = if host.contains("://") { host.to_owned() } else { format!("https://{host}") };
     let read = || {

@@ -12,7 +12,7 @@ use futures::future::join_all;
 use watchword_admin_kit::caller::peer::{NodeTask, STATUS_TIMEOUT};
 use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::history::attempt::AttemptReader;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, AttemptQuery, AttemptView, LatestRequests};
 use watchword_auth::{RECENT, RequestStage, SecretAge};
 use watchword_base::{clock, compiled_here};
@@ -39,11 +39,7 @@ pub struct RequestLog {
 
 #[compiled_here]
 impl Handler<api::ShowLatestRequests> for RequestLog {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowLatestRequests,
-    ) -> Result<LatestRequests, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowLatestRequests) -> Result<LatestRequests> {
         let own = self.own_sightings(caller, &op.name);
         // Both wait for other nodes, so they wait together.
         let (state, seen) = tokio::join!(
@@ -93,7 +89,7 @@ async fn latest_login(
     caller: &Caller,
     state: &State,
     client: &Client,
-) -> Result<Option<AttemptView>, AdminError> {
+) -> Result<Option<AttemptView>> {
     if state.check_some(&caller.context.actor, api::ListAttempts::NEEDS).is_err() {
         return Ok(None);
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use watchword_admin_kit::find::find_client;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::{ClientProtocol, SecretSender, listed};
 use watchword_auth::SecretAge;
 use watchword_base::clock;
@@ -21,7 +21,7 @@ pub(crate) async fn secret_to_keep(
     caller: &Caller,
     name: &str,
     change: Option<&ClientProtocol>,
-) -> Result<SecretAge, AdminError> {
+) -> Result<SecretAge> {
     if !keeps_old_secret(change) {
         return Ok(SecretAge::Current);
     }

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use url::{Host, Url};
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_delivery::HttpUrl;
 
 /// Checks an address to which browsers return, for the field `name`. It stays as it was typed, because
 /// requests must repeat it letter for letter.
-pub(super) fn return_address(name: &'static str, typed: &str) -> Result<Arc<str>, AdminError> {
+pub(super) fn return_address(name: &'static str, typed: &str) -> Result<Arc<str>> {
     let refuse = |why: &str| Err(AdminError::field(name, format!("{typed:?} {why}")));
     let incomplete = "is not an absolute URL, such as https://app.example.org/callback";
     let Some(url) = Url::parse(typed).ok().filter(|url| !url.cannot_be_a_base()) else {
@@ -27,7 +27,7 @@ pub(super) fn return_address(name: &'static str, typed: &str) -> Result<Arc<str>
 }
 
 /// The same for an address that takes a form.
-pub(super) fn form_address(name: &'static str, typed: &str) -> Result<Arc<str>, AdminError> {
+pub(super) fn form_address(name: &'static str, typed: &str) -> Result<Arc<str>> {
     match Url::parse(typed).is_ok_and(|url| is_http(&url)) {
         true => return_address(name, typed),
         false => Err(AdminError::field(name, format!("{typed:?} must start with https://"))),
@@ -36,7 +36,7 @@ pub(super) fn form_address(name: &'static str, typed: &str) -> Result<Arc<str>, 
 
 /// Checks an address that the nodes call, as that of a webhook is checked. It is stored and shown as it
 /// is, so it must have no password.
-pub(super) fn called_address(name: &'static str, typed: &str) -> Result<Arc<str>, AdminError> {
+pub(super) fn called_address(name: &'static str, typed: &str) -> Result<Arc<str>> {
     let url = HttpUrl::parse(typed).map_err(|error| AdminError::field(name, error.to_string()))?;
     if url.credentials.is_some() {
         return Err(AdminError::field(name, "the URL must not contain a username or password"));
@@ -45,12 +45,12 @@ pub(super) fn called_address(name: &'static str, typed: &str) -> Result<Arc<str>
 }
 
 /// The origin of a site behind a proxy.
-pub(super) fn site(typed: &str) -> Result<Arc<str>, AdminError> {
+pub(super) fn site(typed: &str) -> Result<Arc<str>> {
     origin("sites", typed)
 }
 
 /// An origin as browsers write it, for the field `name`. A bare host name stands for HTTPS.
-pub(super) fn origin(name: &'static str, typed: &str) -> Result<Arc<str>, AdminError> {
+pub(super) fn origin(name: &'static str, typed: &str) -> Result<Arc<str>> {
     let refuse = |why: &str| Err(AdminError::field(name, format!("{typed:?} {why}")));
     let whole = if typed.contains("://") { typed.to_owned() } else { format!("https://{typed}") };
     let Some(url) = Url::parse(&whole).ok().filter(is_http) else {

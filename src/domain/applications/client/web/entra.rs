@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{ClientView, ENTRA_CLOUDS, EntraClientChange, EntraClientView};
 use watchword_core::client::EntraClient;
 use watchword_core::directory::Trust;
@@ -10,7 +10,7 @@ use watchword_keys::tls::changed_trust;
 
 use super::{address, changed_list, changed_text, texts};
 
-pub(super) fn added(name: &str, change: &EntraClientChange) -> Result<EntraClient, AdminError> {
+pub(super) fn added(name: &str, change: &EntraClientChange) -> Result<EntraClient> {
     if change.app_id.as_deref().is_none_or(|id| id.trim().is_empty()) {
         let reason = "enter the application (client) ID of the Entra app registration";
         return Err(AdminError::field("app_id", reason));
@@ -26,10 +26,7 @@ pub(super) fn added(name: &str, change: &EntraClientChange) -> Result<EntraClien
     changed(&blank, change)
 }
 
-pub(super) fn changed(
-    old: &EntraClient,
-    change: &EntraClientChange,
-) -> Result<EntraClient, AdminError> {
+pub(super) fn changed(old: &EntraClient, change: &EntraClientChange) -> Result<EntraClient> {
     let authority = match &change.cloud {
         Some(cloud) => authority(cloud.trim())?,
         None => old.authority.clone(),
@@ -50,7 +47,7 @@ fn guid(typed: &str) -> Arc<str> {
     typed.trim_matches(['{', '}']).to_ascii_lowercase().into()
 }
 
-fn authority(cloud: &str) -> Result<Arc<str>, AdminError> {
+fn authority(cloud: &str) -> Result<Arc<str>> {
     match ENTRA_CLOUDS.iter().find(|(name, _)| name.eq_ignore_ascii_case(cloud)) {
         Some((_, url)) => Ok((*url).into()),
         None if cloud.starts_with("https://") => address::origin("cloud", cloud),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{Advice, ClientEdit, ClientProtocol, listed};
 use watchword_core::client::{Client, MappedAttribute, UserAttribute, WebClient, WebProtocol};
 use watchword_core::command::ClientFields;
@@ -18,7 +18,7 @@ const SYNCED: [(&str, &str); 3] = [(GIVEN_NAME, "given name"), (SURNAME, "surnam
 pub(super) fn changed(
     typed: &Option<Vec<String>>,
     old: &[MappedAttribute],
-) -> Result<Arc<[MappedAttribute]>, AdminError> {
+) -> Result<Arc<[MappedAttribute]>> {
     let mapping = changed_list(typed, old, parse)?;
     let mut names: Vec<_> = mapping.iter().map(|attribute| &attribute.name).collect();
     names.sort_unstable();
@@ -32,7 +32,7 @@ pub(super) fn changed(
 }
 
 /// Removes and adds single attributes.
-pub(crate) fn edit_mapping(fields: &mut ClientFields, edit: &ClientEdit) -> Result<(), AdminError> {
+pub(crate) fn edit_mapping(fields: &mut ClientFields, edit: &ClientEdit) -> Result<()> {
     if edit.add_attributes.is_empty() && edit.remove_attributes.is_empty() {
         return Ok(());
     }
@@ -68,15 +68,12 @@ pub(crate) fn edit_mapping(fields: &mut ClientFields, edit: &ClientEdit) -> Resu
     Ok(())
 }
 
-pub(super) fn parse(text: &str) -> Result<MappedAttribute, AdminError> {
+pub(super) fn parse(text: &str) -> Result<MappedAttribute> {
     text.parse().map_err(|reason: String| AdminError::field("attributes", reason))
 }
 
 /// Applies the fields that the API has in each protocol, and the state in none.
-pub(super) fn with_shared_fields(
-    web: WebClient,
-    change: &ClientProtocol,
-) -> Result<WebClient, AdminError> {
+pub(super) fn with_shared_fields(web: WebClient, change: &ClientProtocol) -> Result<WebClient> {
     let (filter, signal) = match change {
         ClientProtocol::Oidc(it) => (&it.group_filter, it.phishing_resistant_signal),
         ClientProtocol::Saml(it) => (&it.group_filter, it.phishing_resistant_signal),

@@ -12,7 +12,7 @@ pub(crate) mod setup;
 
 use std::sync::Arc;
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{
     ClientProtocol, ClientView, ENTRA_SECOND_FACTOR_SECONDS, PolicyChange, WHOLE_SESSION_SECONDS,
 };
@@ -24,7 +24,7 @@ use watchword_core::state::State;
 use super::invalid;
 
 /// Refuses a cluster that cannot have web applications yet.
-pub(super) fn check_cluster(state: &State) -> Result<(), AdminError> {
+pub(super) fn check_cluster(state: &State) -> Result<()> {
     match state.settings().app_url().is_empty() {
         true => Err(AdminError::PublicUrlMissing),
         false => Ok(()),
@@ -39,7 +39,7 @@ pub(super) fn changed(
     old: Option<&WebClient>,
     change: &ClientProtocol,
     secret: &str,
-) -> Result<WebClient, AdminError> {
+) -> Result<WebClient> {
     let protocol = match (change, old.map(|old| &old.protocol)) {
         (ClientProtocol::Oidc(change), None) => {
             WebProtocol::Oidc(oidc::added(state, name, change, secret)?)
@@ -80,7 +80,7 @@ pub(super) fn changed(
 pub(super) fn with_changed_policy(
     change: &PolicyChange,
     fields: ClientFields,
-) -> Result<ClientFields, AdminError> {
+) -> Result<ClientFields> {
     let limit = |seconds: u64| (seconds < WHOLE_SESSION_SECONDS).then(|| seconds * 1000);
     match fields {
         ClientFields::Web(web) => Ok(ClientFields::Web(WebClient {
@@ -99,8 +99,8 @@ pub(super) fn with_changed_policy(
 fn changed_list<T: Clone + PartialEq>(
     typed: &Option<Vec<String>>,
     old: &[T],
-    parse: impl Fn(&str) -> Result<T, AdminError>,
-) -> Result<Arc<[T]>, AdminError> {
+    parse: impl Fn(&str) -> Result<T>,
+) -> Result<Arc<[T]>> {
     let Some(typed) = typed else { return Ok(old.into()) };
     let mut items = Vec::new();
     for text in typed.iter().map(|text| text.trim()).filter(|text| !text.is_empty()) {
@@ -121,8 +121,8 @@ fn changed_text(typed: &Option<String>, old: &Arc<str>) -> Arc<str> {
 fn changed_address(
     typed: &Option<String>,
     old: &Arc<str>,
-    check: impl Fn(&str) -> Result<Arc<str>, AdminError>,
-) -> Result<Arc<str>, AdminError> {
+    check: impl Fn(&str) -> Result<Arc<str>>,
+) -> Result<Arc<str>> {
     match typed.as_deref().map(str::trim) {
         None => Ok(old.clone()),
         Some("") => Ok(Arc::default()),

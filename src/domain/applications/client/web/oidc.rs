@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use data_encoding::BASE32_NOPAD;
 use watchword_admin_kit::access::check_supplied_secret;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::{
     ClientProtocol, ClientView, OidcClientChange, OidcClientView, REFRESH_REPEAT_SECONDS_DEFAULT,
 };
@@ -21,10 +21,7 @@ use crate::client::invalid;
 /// The secret that an application gets if `change` gives it one. Empty for other protocols.
 ///
 /// It has 200 bits, as 40 letters and digits: applications disagree on how to encode any other character.
-pub(crate) fn draw_oidc_secret(
-    caller: &Caller,
-    change: Option<&ClientProtocol>,
-) -> Result<String, AdminError> {
+pub(crate) fn draw_oidc_secret(caller: &Caller, change: Option<&ClientProtocol>) -> Result<String> {
     match change {
         Some(ClientProtocol::Oidc(OidcClientChange { secret: Some(supplied), .. })) => {
             check_supplied_secret(supplied).map(|()| supplied.clone())
@@ -57,7 +54,7 @@ pub(super) fn added(
     name: &str,
     change: &OidcClientChange,
     secret: &str,
-) -> Result<OidcClient, AdminError> {
+) -> Result<OidcClient> {
     let blank = OidcClient {
         client_id: name.into(),
         has_full_claims: true,
@@ -73,7 +70,7 @@ pub(super) fn changed(
     old: &OidcClient,
     change: &OidcClientChange,
     secret: &str,
-) -> Result<OidcClient, AdminError> {
+) -> Result<OidcClient> {
     let addresses = |name: &'static str, typed: &Option<Vec<String>>, old: &[Arc<str>]| {
         changed_list(typed, old, |uri| return_address(name, uri))
     };
@@ -110,7 +107,7 @@ fn changed_secret(
     old: Option<OidcSecret>,
     change: &OidcClientChange,
     secret: &str,
-) -> Result<Option<OidcSecret>, AdminError> {
+) -> Result<Option<OidcSecret>> {
     let overlap_ms = change.keep_old_secret_seconds.saturating_mul(1000);
     if change.new_secret && change.secret.is_some() {
         return invalid("either supply a client secret or generate one, but not both");
@@ -141,7 +138,7 @@ fn digest(secret: &str) -> TokenDigest {
     sha256(secret)
 }
 
-fn scope(typed: &str) -> Result<Arc<str>, AdminError> {
+fn scope(typed: &str) -> Result<Arc<str>> {
     match OidcClient::SCOPES.contains(&typed) {
         true => Ok(typed.into()),
         false => Err(AdminError::field(

@@ -1,15 +1,12 @@
 //! Sites behind a reverse proxy.
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_api::{ClientView, ForwardAuthChange, ForwardAuthView};
 use watchword_core::client::{ProxyClient, WebClient};
 
 use super::{address, changed_list, mapping, texts};
 
-pub(super) fn changed(
-    old: &ProxyClient,
-    change: &ForwardAuthChange,
-) -> Result<ProxyClient, AdminError> {
+pub(super) fn changed(old: &ProxyClient, change: &ForwardAuthChange) -> Result<ProxyClient> {
     Ok(ProxyClient {
         origins: changed_list(&change.sites, &old.origins, address::site)?,
         attributes: mapping::changed(&change.attributes, &old.attributes)?,

@@ -1,6 +1,6 @@
 //! The attributes that SAML metadata requests: those that Watchword can supply, and a warning for the rest.
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::Result;
 use watchword_api::{ClientProtocol, ClientView};
 use watchword_core::client::{MappedAttribute, SamlClient, UserAttribute};
 use watchword_core::limits::WEB_LIST_MAX;
@@ -81,7 +81,7 @@ fn well_known(name: &str) -> Option<UserAttribute> {
 pub(crate) fn warn_of_unmapped(
     change: Option<&ClientProtocol>,
     shown: &mut ClientView,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     let (Some(ClientProtocol::Saml(change)), Some(saml)) = (change, &shown.saml) else {
         return Ok(());
     };

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use data_encoding::BASE64_MIME;
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{ClientView, SAML_ATTRIBUTES_DEFAULT, SamlClientChange, SamlClientView};
 use watchword_base::error_chain::chain;
 use watchword_core::client::{
@@ -37,7 +37,7 @@ const MFA_CLASSES: [(&str, MfaClass); 3] = [
     ("password", MfaClass::Password),
 ];
 
-pub(super) fn added(state: &State, change: &SamlClientChange) -> Result<SamlClient, AdminError> {
+pub(super) fn added(state: &State, change: &SamlClientChange) -> Result<SamlClient> {
     let defaults = SAML_ATTRIBUTES_DEFAULT.into_iter().map(mapping::parse);
     let blank =
         SamlClient { attributes: defaults.collect::<Result<_, _>>()?, ..SamlClient::default() };
@@ -54,7 +54,7 @@ pub(super) fn changed(
     state: &State,
     old: &SamlClient,
     change: &SamlClientChange,
-) -> Result<SamlClient, AdminError> {
+) -> Result<SamlClient> {
     let old = match read_metadata(change)? {
         Some(provider) => with_metadata(state, old, &provider, change)?,
         None => old.clone(),
@@ -103,9 +103,7 @@ pub(super) fn changed(
 }
 
 /// `None`: the change has no metadata.
-pub(super) fn read_metadata(
-    change: &SamlClientChange,
-) -> Result<Option<ServiceProvider>, AdminError> {
+pub(super) fn read_metadata(change: &SamlClientChange) -> Result<Option<ServiceProvider>> {
     let text = change.metadata.as_deref().filter(|text| !text.trim().is_empty());
     text.map(saml_metadata::read).transpose().map_err(|error| {
         AdminError::field("metadata", format!("invalid metadata: {}", chain(&error)))
@@ -117,7 +115,7 @@ fn with_metadata(
     old: &SamlClient,
     provider: &ServiceProvider,
     change: &SamlClientChange,
-) -> Result<SamlClient, AdminError> {
+) -> Result<SamlClient> {
     let consumers = provider.consumers.iter().map(|(url, index)| {
         form_address("metadata", url).map(|url| ConsumerService { url, index: *index })
     });
@@ -169,7 +167,7 @@ fn with_metadata(
 fn read_certificates<'a>(
     field: &'static str,
     files: impl IntoIterator<Item = &'a [u8]>,
-) -> Result<Arc<[Arc<[u8]>]>, AdminError> {
+) -> Result<Arc<[Arc<[u8]>]>> {
     let mut all = Vec::new();
     for file in files {
         let certificates = certificates_in(file).unwrap_or_default();
@@ -195,7 +193,7 @@ fn pem(certificates: &[Arc<[u8]>]) -> String {
 fn changed_consumers(
     typed: &Option<Vec<String>>,
     old: &[ConsumerService],
-) -> Result<Arc<[ConsumerService]>, AdminError> {
+) -> Result<Arc<[ConsumerService]>> {
     let refuse = |reason: String| Err(AdminError::field("consumer_urls", reason));
     let kept: Vec<_> = old.iter().map(|one| (Some(one.index), one.url.clone())).collect();
     let listed = changed_list(typed, &kept, |text| {
@@ -219,7 +217,7 @@ fn changed_consumers(
     Ok(consumers.into())
 }
 
-fn parse<T: Copy>(field: &'static str, words: &[(&str, T)], typed: &str) -> Result<T, AdminError> {
+fn parse<T: Copy>(field: &'static str, words: &[(&str, T)], typed: &str) -> Result<T> {
     let found = words.iter().find(|(word, _)| *word == typed);
     found.map(|(_, value)| *value).ok_or_else(|| {
         let known: Vec<_> = words.iter().map(|(word, _)| *word).collect();

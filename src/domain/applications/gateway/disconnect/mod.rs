@@ -15,7 +15,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use watchword_admin_kit::gateway::application_name;
-use watchword_admin_kit::{AdminError, Replica};
+use watchword_admin_kit::{Replica, Result};
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, compiled_here, log_throttle};
 use watchword_core::command::SettleDisconnects;
@@ -103,11 +103,7 @@ impl Disconnector {
     }
 
     /// Records the outcomes that this node has, and sends what is due.
-    async fn step(
-        &self,
-        schedule: &mut Schedule,
-        requests: &mut Requests,
-    ) -> Result<(), AdminError> {
+    async fn step(&self, schedule: &mut Schedule, requests: &mut Requests) -> Result<()> {
         let cluster = &self.replica.cluster;
         let outcomes = schedule.outcomes(&cluster.state(), clock::now());
         if !outcomes.is_empty() {

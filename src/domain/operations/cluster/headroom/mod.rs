@@ -4,7 +4,7 @@ mod estimate;
 
 use futures::future::join_all;
 use watchword_admin_kit::history::statistics::by_hour::HOUR_MS;
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, BusiestMinute, HeadroomView};
 use watchword_auth::NodeSpeed;
 use watchword_base::clock::{self, rfc3339};
@@ -24,11 +24,7 @@ const SAMPLE: usize = 2_000;
 
 #[compiled_here]
 impl Handler<api::ShowHeadroom> for Nodes {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ShowHeadroom,
-    ) -> Result<HeadroomView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ShowHeadroom) -> Result<HeadroomView> {
         let state = caller.state_for(api::ShowHeadroom::NEEDS).await?;
         let full: Vec<NodeId> = state.nodes().full().map(|(id, _)| id).collect();
         let answers = join_all(full.iter().map(|node| speed_of(caller, *node))).await;

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use watchword_admin_kit::find::find_client;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, AloneSpec, AloneView, LeasesView, listed};
 use watchword_base::compiled_here;
 use watchword_cluster::{Status, off_thread};
@@ -28,7 +28,7 @@ use crate::Nodes;
 
 #[compiled_here]
 impl Handler<api::ShowLeases> for Nodes {
-    async fn handle(&self, caller: &Caller, _: api::ShowLeases) -> Result<LeasesView, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ShowLeases) -> Result<LeasesView> {
         let state = caller.state_for(api::ShowLeases::NEEDS).await?;
         let mut view = leases(caller, &state);
         if view.leases.is_empty() {
@@ -55,7 +55,7 @@ impl Handler<api::AllowAlone> for Nodes {
         Repetition::unless(op.query.dry_run)
     }
 
-    async fn handle(&self, caller: &Caller, op: api::AllowAlone) -> Result<AloneView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AllowAlone) -> Result<AloneView> {
         let (state, status) =
             (caller.state_for(api::AllowAlone::NEEDS).await?, caller.cluster.status());
         // An earlier level has no sites either, and that would be the wrong hint.
@@ -85,7 +85,7 @@ impl Handler<api::AllowAlone> for Nodes {
 
 #[compiled_here]
 impl Handler<api::ForbidAlone> for Nodes {
-    async fn handle(&self, caller: &Caller, op: api::ForbidAlone) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ForbidAlone) -> Result<()> {
         let state = caller.state_for(api::ForbidAlone::NEEDS).await?;
         let Some(node) = deputy_of(&state, &op.site) else {
             nodes_at(&state, &op.site)?;
@@ -96,14 +96,14 @@ impl Handler<api::ForbidAlone> for Nodes {
         caller.propose(SetDeputy { node, terms: None }.into()).await
     }
 
-    async fn recall(&self, _: &Caller, _: api::ForbidAlone) -> Result<(), AdminError> {
+    async fn recall(&self, _: &Caller, _: api::ForbidAlone) -> Result<()> {
         Ok(())
     }
 }
 
 #[compiled_here]
 impl Handler<api::ReclaimLeases> for Nodes {
-    async fn handle(&self, caller: &Caller, _: api::ReclaimLeases) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ReclaimLeases) -> Result<()> {
         let command = ReclaimLeases.into();
         caller.state_for(api::ReclaimLeases::NEEDS).await?.check_level(&command)?;
         caller.propose(command).await
@@ -112,7 +112,7 @@ impl Handler<api::ReclaimLeases> for Nodes {
 
 #[compiled_here]
 impl Handler<api::ResumeLease> for Nodes {
-    async fn handle(&self, caller: &Caller, _: api::ResumeLease) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ResumeLease) -> Result<()> {
         caller.logins.deputy.confirm_resume().await.map_err(AdminError::Conflict)?;
         // The audit log is out of reach.
         let by = caller.cluster.look(|state| caller.caller_name(state));
@@ -126,7 +126,7 @@ impl Handler<api::ResumeLease> for Nodes {
 }
 
 /// Refuses to give a deputy another site: that one would be allowed to go on alone, unasked.
-pub(super) fn check_stays(state: &State, node: NodeId, new_site: &str) -> Result<(), AdminError> {
+pub(super) fn check_stays(state: &State, node: NodeId, new_site: &str) -> Result<()> {
     let is_deputy = state.leases().of(node).is_some_and(|lease| lease.terms.is_some());
     let site = view::site_of(state, node);
     if !is_deputy || is_same_site(&site, new_site) {
@@ -159,7 +159,7 @@ pub fn deputy_of(state: &State, site: &str) -> Option<NodeId> {
 }
 
 /// The nodes of `site`: at least one.
-fn nodes_at<'a>(state: &'a State, site: &str) -> Result<Vec<(NodeId, &'a Node)>, AdminError> {
+fn nodes_at<'a>(state: &'a State, site: &str) -> Result<Vec<(NodeId, &'a Node)>> {
     let nodes: Vec<_> = state.nodes().present().filter(|(_, node)| is_at(node, site)).collect();
     if !nodes.is_empty() {
         return Ok(nodes);
@@ -180,7 +180,7 @@ fn choose_deputy(
     status: &Status,
     site: &str,
     named: Option<&str>,
-) -> Result<NodeId, AdminError> {
+) -> Result<NodeId> {
     let nodes = nodes_at(state, site)?;
     if let Some(named) = named {
         let is_meant = |(id, node): &&(NodeId, &Node)| {
@@ -203,7 +203,7 @@ fn choose_deputy(
     })
 }
 
-fn terms_of(state: &State, spec: &AloneSpec) -> Result<Terms, AdminError> {
+fn terms_of(state: &State, spec: &AloneSpec) -> Result<Terms> {
     let clients = spec.clients.iter().map(|name| find_client(state, name).map(|(id, _)| id));
     let clients = clients.collect::<Result<BTreeSet<_>, _>>()?;
     let groups: BTreeSet<Arc<str>> = spec.groups.iter().map(|name| name.trim().into()).collect();

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use watchword_admin_kit::directory::find_entry;
 use watchword_admin_kit::user::parse_language;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::{
     Country, DirectoryEntryKind, EntryName, RuleSpec, SourceEdit, SourceLimitsSpec,
 };
@@ -28,7 +28,7 @@ pub(super) async fn draft(
     state: &State,
     old: &SyncSource,
     edit: &SourceEdit,
-) -> Result<SyncSource, AdminError> {
+) -> Result<SyncSource> {
     let mut source = with_settings(old, edit)?;
     source.attributes = user_attribute::edited(&source, edit)?;
     source.linking = match edit.links_existing {
@@ -62,7 +62,7 @@ pub(super) fn relinking_on_request(
     caller: &Caller,
     state: &State,
     source: &SyncSource,
-) -> Result<Linking, AdminError> {
+) -> Result<Linking> {
     if source.directory().is_none() {
         let reason = "only users from a directory can be relinked; a SCIM client restores a \
                       user by sending the same externalId";
@@ -77,7 +77,7 @@ async fn sync_rule(
     source: &SyncSource,
     index: usize,
     spec: &RuleSpec,
-) -> Result<SyncRule, AdminError> {
+) -> Result<SyncRule> {
     let field = format!("rules/{index}/filter");
     let filter = parse_filter(spec.filter.as_deref().unwrap_or_default(), &field)?;
     let (unit, group) = (spec.container.as_ref(), spec.group.as_ref());
@@ -115,7 +115,7 @@ async fn source_object(
     source: &SyncSource,
     kind: DirectoryEntryKind,
     entry: Option<&EntryName>,
-) -> Result<Option<SourceObject>, AdminError> {
+) -> Result<Option<SourceObject>> {
     let Some(EntryName { name, id }) = entry else { return Ok(None) };
     let name = name.trim();
     if name.is_empty() {
@@ -134,7 +134,7 @@ async fn source_object(
 }
 
 /// Applies the part of an edit that needs neither the directory nor the caller's rights.
-fn with_settings(old: &SyncSource, edit: &SourceEdit) -> Result<SyncSource, AdminError> {
+fn with_settings(old: &SyncSource, edit: &SourceEdit) -> Result<SyncSource> {
     let kind = match &old.kind {
         SourceKind::Directory(directory) => SourceKind::Directory(with_reading(directory, edit)?),
         scim @ SourceKind::Scim { .. } => {
@@ -172,7 +172,7 @@ fn with_settings(old: &SyncSource, edit: &SourceEdit) -> Result<SyncSource, Admi
 }
 
 /// Another preset brings its own filter and attributes.
-fn with_reading(old: &DirectorySource, edit: &SourceEdit) -> Result<DirectorySource, AdminError> {
+fn with_reading(old: &DirectorySource, edit: &SourceEdit) -> Result<DirectorySource> {
     let preset = edit.preset.as_deref().map_or(Ok(old.preset), parse_preset)?;
     let mut defaults = DirectorySource::new(old.id, preset);
     let mut new = if preset == old.preset { old.clone() } else { defaults.clone() };
@@ -199,7 +199,7 @@ fn with_reading(old: &DirectorySource, edit: &SourceEdit) -> Result<DirectorySou
 }
 
 /// A rule that selects exactly what an earlier one does is a mistake: it could never apply.
-fn check_distinct(rules: &[SyncRule]) -> Result<(), AdminError> {
+fn check_distinct(rules: &[SyncRule]) -> Result<()> {
     let is_same = |one: &SyncRule, other: &SyncRule| {
         (&one.container, &one.group, one.is_nested, &one.filter)
             == (&other.container, &other.group, other.is_nested, &other.filter)
@@ -217,7 +217,7 @@ fn check_distinct(rules: &[SyncRule]) -> Result<(), AdminError> {
     Ok(())
 }
 
-pub fn parse_preset(word: &str) -> Result<DirectoryPreset, AdminError> {
+pub fn parse_preset(word: &str) -> Result<DirectoryPreset> {
     DirectoryPreset::parse(word).ok_or_else(|| {
         let known = DirectoryPreset::ALL.map(DirectoryPreset::name).join(", ");
         AdminError::field("preset", format!("unknown preset {word:?}; valid presets: {known}"))
@@ -225,7 +225,7 @@ pub fn parse_preset(word: &str) -> Result<DirectoryPreset, AdminError> {
 }
 
 /// A filter, or nothing. As with `ldapsearch`, the outer parentheses may be missing.
-fn parse_filter(text: &str, field: &str) -> Result<Arc<str>, AdminError> {
+fn parse_filter(text: &str, field: &str) -> Result<Arc<str>> {
     let filter = match text.trim() {
         "" => return Ok(Arc::default()),
         text if text.starts_with('(') => text.to_owned(),
@@ -236,10 +236,7 @@ fn parse_filter(text: &str, field: &str) -> Result<Arc<str>, AdminError> {
 }
 
 /// The limits for a source of this `kind`.
-pub(crate) fn parse_limits(
-    kind: &SourceKind,
-    spec: &SourceLimitsSpec,
-) -> Result<SourceLimits, AdminError> {
+pub(crate) fn parse_limits(kind: &SourceKind, spec: &SourceLimitsSpec) -> Result<SourceLimits> {
     if spec.groups.is_some() && matches!(kind, SourceKind::Directory(_)) {
         let reason = "allowed groups apply only to SCIM sources; a directory's users get the groups \
                       that your sync rules assign";
@@ -252,7 +249,7 @@ pub(crate) fn parse_limits(
     })
 }
 
-fn parse_domain(text: &str) -> Result<Arc<str>, AdminError> {
+fn parse_domain(text: &str) -> Result<Arc<str>> {
     let domain = text.trim().trim_start_matches('@').to_lowercase();
     let is_label = |label: &str| {
         !label.is_empty() && label.chars().all(|it| it.is_alphanumeric() || "-_".contains(it))
@@ -266,7 +263,7 @@ fn parse_domain(text: &str) -> Result<Arc<str>, AdminError> {
     Ok(domain.into())
 }
 
-fn parse_country(text: &str) -> Result<Arc<str>, AdminError> {
+fn parse_country(text: &str) -> Result<Arc<str>> {
     let text = text.trim();
     match text.parse::<Country>() {
         Err(error) if !text.is_empty() => {
@@ -276,7 +273,7 @@ fn parse_country(text: &str) -> Result<Arc<str>, AdminError> {
     }
 }
 
-fn parse_uuid(text: &str) -> Result<ObjectId, AdminError> {
+fn parse_uuid(text: &str) -> Result<ObjectId> {
     let digits = text.replace('-', "").to_ascii_lowercase();
     digits
         .parse()

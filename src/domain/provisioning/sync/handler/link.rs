@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use watchword_admin_kit::find::find_source;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, LinkCandidateView, SourceView};
 use watchword_base::compiled_here;
 use watchword_core::command::DecideLinks;
@@ -24,7 +24,7 @@ impl Handler<api::ListLinkCandidates> for Sources {
         &self,
         caller: &Caller,
         op: api::ListLinkCandidates,
-    ) -> Result<Vec<LinkCandidateView>, AdminError> {
+    ) -> Result<Vec<LinkCandidateView>> {
         let (state, id) = source_with_names(caller, &op.name).await?;
         let listed = watchword_cluster::off_thread(move || {
             let all = state.link_candidates(id).filter_map(|(user, it)| view(&state, user, it));
@@ -38,11 +38,7 @@ impl Handler<api::ListLinkCandidates> for Sources {
 
 #[compiled_here]
 impl Handler<api::DecideLinks> for Sources {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::DecideLinks,
-    ) -> Result<SourceView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::DecideLinks) -> Result<SourceView> {
         let state = caller.state_for(api::DecideLinks::NEEDS).await?;
         let (source, _) = find_source(&state, &op.name)?;
         let pairs = find_pairs(&state, source, &op.body.candidates)?;
@@ -71,11 +67,7 @@ impl Handler<api::DecideLinks> for Sources {
 }
 
 /// The user and the candidate's key for each of `ids`.
-fn find_pairs(
-    state: &State,
-    source: SourceId,
-    ids: &[String],
-) -> Result<Vec<(UserId, ObjectId)>, AdminError> {
+fn find_pairs(state: &State, source: SourceId, ids: &[String]) -> Result<Vec<(UserId, ObjectId)>> {
     let open = state.link_candidates(source).map(|(user, it)| (it.pair_id(user), (user, it.key)));
     let mut open: BTreeMap<_, _> = open.collect();
     let mut pairs = Vec::new();

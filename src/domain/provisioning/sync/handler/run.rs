@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::timeout;
 use watchword_admin_kit::find::find_source;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{
     self as api, AffectedPeople, AffectedPerson, Permission, PreviewSpec, PreviewView, RunSpec,
     SourceEdit, SourceView, WaitingLeavers, WaitingMembers,
@@ -29,11 +29,7 @@ const LEADER_WAIT: Duration = Duration::from_secs(10);
 
 #[compiled_here]
 impl Handler<api::PreviewSource> for Sources {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::PreviewSource,
-    ) -> Result<PreviewView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::PreviewSource) -> Result<PreviewView> {
         let PreviewSpec { change, link, relink } = op.body;
         let (state, id) = source_with_names(caller, &op.name).await?;
         if change != SourceEdit::default() {
@@ -59,7 +55,7 @@ impl Handler<api::PreviewSource> for Sources {
 
 #[compiled_here]
 impl Handler<api::RunSource> for Sources {
-    async fn handle(&self, caller: &Caller, op: api::RunSource) -> Result<SourceView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RunSource) -> Result<SourceView> {
         let RunSpec { full, link, relink, background } = op.body;
         let state = caller.state().await?;
         let (id, source) = find_source(&state, &op.name)?;
@@ -83,11 +79,7 @@ impl Handler<api::RunSource> for Sources {
 
 #[compiled_here]
 impl Handler<api::ListPassedOver> for Sources {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListPassedOver,
-    ) -> Result<AffectedPeople, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListPassedOver) -> Result<AffectedPeople> {
         let (state, id) = source_with_names(caller, &op.name).await?;
         let people = state.source_problems(id).map(|(object, listed)| {
             let user = state.linked_user(id, object).map(|(_, user)| user);
@@ -108,11 +100,7 @@ impl Handler<api::ListPassedOver> for Sources {
 
 #[compiled_here]
 impl Handler<api::ListLinked> for Sources {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListLinked,
-    ) -> Result<AffectedPeople, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListLinked) -> Result<AffectedPeople> {
         let (state, id) = source_with_names(caller, &op.name).await?;
         let listed = watchword_cluster::off_thread(move || {
             let was_local =
@@ -127,11 +115,7 @@ impl Handler<api::ListLinked> for Sources {
 
 #[compiled_here]
 impl Handler<api::ListWaitingLeavers> for Sources {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ListWaitingLeavers,
-    ) -> Result<WaitingLeavers, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ListWaitingLeavers) -> Result<WaitingLeavers> {
         let (state, id) = source_with_names(caller, &op.name).await?;
         let listed = watchword_cluster::off_thread(move || WaitingLeavers {
             leavers: first_by_name(state.waiting_leavers(id).map(|user| affected(&state, user))),
@@ -144,11 +128,7 @@ impl Handler<api::ListWaitingLeavers> for Sources {
 
 #[compiled_here]
 impl Handler<api::ApproveLeavers> for Sources {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ApproveLeavers,
-    ) -> Result<SourceView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ApproveLeavers) -> Result<SourceView> {
         let (source, _) = find_source(&caller.state().await?, &op.name)?;
         let version = op.body.version.parse().map_err(|_| {
             AdminError::field(
@@ -166,10 +146,7 @@ impl Handler<api::ApproveLeavers> for Sources {
 
 /// A fresh state and the source, for a caller who may see all users. A role for some groups must
 /// not learn the names of others.
-pub(super) async fn source_with_names(
-    caller: &Caller,
-    name: &str,
-) -> Result<(State, SourceId), AdminError> {
+pub(super) async fn source_with_names(caller: &Caller, name: &str) -> Result<(State, SourceId)> {
     let state = caller.state_for(Permission::SeeDirectories).await?;
     state.check_permission(&caller.context.actor, Permission::SeeUsers, None)?;
     let (id, _) = find_source(&state, name)?;
@@ -177,7 +154,7 @@ pub(super) async fn source_with_names(
 }
 
 /// Waits for the end of a run that serves all requests so far, whichever node makes it.
-pub(super) async fn wait_for_run(caller: &Caller, id: SourceId) -> Result<(), AdminError> {
+pub(super) async fn wait_for_run(caller: &Caller, id: SourceId) -> Result<()> {
     let mut state = caller.state().await?;
     let wanted = state.source_status(id).map_or(0, |status| status.runs_requested);
     let outcome = |state: &State| match state.source(id).zip(state.source_status(id)) {

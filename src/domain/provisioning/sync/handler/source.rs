@@ -3,7 +3,7 @@
 use watchword_admin_kit::caller::read_modify_write::guarded;
 use watchword_admin_kit::caller::record_version::versioned;
 use watchword_admin_kit::find::{find_directory, find_source};
-use watchword_admin_kit::{AdminError, Caller, Handler};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, SourceSpec, SourceView, Versioned};
 use watchword_base::compiled_here;
 use watchword_core::command::{AddSource, EditSource, PutSource, RecordVersion, RemoveSource};
@@ -19,11 +19,7 @@ use crate::directory::browse::preset_of;
 
 #[compiled_here]
 impl Handler<api::ListSources> for Sources {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        _: api::ListSources,
-    ) -> Result<Vec<SourceView>, AdminError> {
+    async fn handle(&self, caller: &Caller, _: api::ListSources) -> Result<Vec<SourceView>> {
         let state = caller.state_for(api::ListSources::NEEDS).await?;
         let mut views = Vec::new();
         for id in state.sources().map(|(id, _)| id).collect::<Vec<_>>() {
@@ -36,11 +32,7 @@ impl Handler<api::ListSources> for Sources {
 
 #[compiled_here]
 impl Handler<api::ShowSource> for Sources {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::ShowSource,
-    ) -> Result<Versioned<SourceView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::ShowSource) -> Result<Versioned<SourceView>> {
         let state = caller.state_for(api::ShowSource::NEEDS).await?;
         let (id, _) = find_source(&state, &op.name)?;
         versioned_view(&state, id).await
@@ -49,7 +41,7 @@ impl Handler<api::ShowSource> for Sources {
 
 #[compiled_here]
 impl Handler<api::AddSource> for Sources {
-    async fn handle(&self, caller: &Caller, op: api::AddSource) -> Result<SourceView, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::AddSource) -> Result<SourceView> {
         let SourceSpec { directory, fields } = op.body;
         let state = caller.state().await?;
         let (directory_id, directory) = find_directory(&state, &directory)?;
@@ -70,11 +62,7 @@ impl Handler<api::AddSource> for Sources {
 
 #[compiled_here]
 impl Handler<api::EditSource> for Sources {
-    async fn handle(
-        &self,
-        caller: &Caller,
-        op: api::EditSource,
-    ) -> Result<Versioned<SourceView>, AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::EditSource) -> Result<Versioned<SourceView>> {
         let state = caller.state().await?;
         let (id, old) = find_source(&state, &op.name)?;
         let mut source = draft(caller, &state, old, &op.body).await?;
@@ -87,11 +75,7 @@ impl Handler<api::EditSource> for Sources {
         versioned_view(&caller.state().await?, id).await
     }
 
-    async fn recall(
-        &self,
-        caller: &Caller,
-        op: api::EditSource,
-    ) -> Result<Versioned<SourceView>, AdminError> {
+    async fn recall(&self, caller: &Caller, op: api::EditSource) -> Result<Versioned<SourceView>> {
         let name = op.body.name.map_or(op.name, |name| name.trim().to_owned());
         caller.call(self, api::ShowSource { name }).await
     }
@@ -99,12 +83,12 @@ impl Handler<api::EditSource> for Sources {
 
 #[compiled_here]
 impl Handler<api::RemoveSource> for Sources {
-    async fn handle(&self, caller: &Caller, op: api::RemoveSource) -> Result<(), AdminError> {
+    async fn handle(&self, caller: &Caller, op: api::RemoveSource) -> Result<()> {
         let (source, _) = find_source(&caller.state().await?, &op.name)?;
         caller.propose(RemoveSource { source }.into()).await
     }
 }
 
-async fn versioned_view(state: &State, id: SourceId) -> Result<Versioned<SourceView>, AdminError> {
+async fn versioned_view(state: &State, id: SourceId) -> Result<Versioned<SourceView>> {
     Ok(versioned(&RecordVersion::source(state, id), source_view(state, id).await?))
 }

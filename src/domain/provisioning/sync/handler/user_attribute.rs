@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::SourceEdit;
 use watchword_core::sync::{SourceKind, SyncSource, SyncedAttribute};
 use watchword_core::user::attribute::check_name;
@@ -12,10 +12,7 @@ use watchword_directory::check_user_attribute;
 use crate::scim::path::ScimPath;
 
 /// The attributes of `source` after `edit`, in the order of their names.
-pub(super) fn edited(
-    source: &SyncSource,
-    edit: &SourceEdit,
-) -> Result<Arc<[SyncedAttribute]>, AdminError> {
+pub(super) fn edited(source: &SyncSource, edit: &SourceEdit) -> Result<Arc<[SyncedAttribute]>> {
     if edit.user_attributes.is_none() && !edit.default_attributes {
         return Ok(source.attributes.clone());
     }

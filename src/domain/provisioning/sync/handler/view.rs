@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::directory::uuid;
 use watchword_admin_kit::source::{rule_of, source_type};
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{
     EntryName, RuleSpec, RuleView, RunView, SourceDirectoryView, SourceEdit, SourceLimitsSpec,
     SourceState, SourceView,
@@ -23,7 +23,7 @@ use super::draft::NO_ATTRIBUTE;
 use super::user_attribute::{self, missing_defaults};
 
 /// It counts the people of each rule, so it runs on a thread of its own.
-pub(super) async fn source_view(state: &State, id: SourceId) -> Result<SourceView, AdminError> {
+pub(super) async fn source_view(state: &State, id: SourceId) -> Result<SourceView> {
     let state = state.clone();
     let view = watchword_cluster::off_thread(move || describe(&state, id)).await;
     Ok(view.map_err(|_| AdminError::UnexpectedResult)?.ok_or(Refusal::SourceUnknown)?)

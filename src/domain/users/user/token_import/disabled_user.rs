@@ -1,19 +1,20 @@
 //! Disables the users whom the other server has disabled. An import never enables anybody.
 
-use watchword_admin_kit::AdminError;
 use watchword_admin_kit::find::find_user;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{EntryOutcome, EntryReport};
 use watchword_core::command::{BlockUser, ChangeUser, UserChange};
 use watchword_core::id::UserId;
 use watchword_import::token_file::Owner;
 
-use super::plan::{Planner, is_about_entry};
+use super::plan::Planner;
+use crate::user::import_row::is_about_row;
 
 const REASON: &str = "disabled in the imported file";
 
 impl Planner<'_> {
     /// Adds an entry for `owner`, if that user is here and can sign in.
-    pub(super) fn plan_disabled_user(&mut self, owner: &Owner) -> Result<(), AdminError> {
+    pub(super) fn plan_disabled_user(&mut self, owner: &Owner) -> Result<()> {
         let is_out = match find_user(&self.state, &owner.name) {
             Ok((_, user)) => {
                 !user.enabled || user.block.as_ref().is_some_and(|it| it.until.is_none())
@@ -41,7 +42,7 @@ impl Planner<'_> {
                     report.outcome = EntryOutcome::Updated;
                     done.to_owned()
                 }
-                Err(error) if is_about_entry(&error) => {
+                Err(error) if is_about_row(&error) => {
                     report.outcome = EntryOutcome::Bad;
                     error.to_string()
                 }
@@ -54,7 +55,7 @@ impl Planner<'_> {
     }
 
     /// Says what it has done. Only a source can disable its users, so these are blocked.
-    fn shut_out(&mut self, user: UserId) -> Result<&'static str, AdminError> {
+    fn shut_out(&mut self, user: UserId) -> Result<&'static str> {
         if self.state.user(user).is_some_and(|user| user.link.is_some()) {
             let by = self.caller.caller_name(&self.state);
             self.change(BlockUser { user, reason: REASON.into(), by, for_ms: None }.into())?;

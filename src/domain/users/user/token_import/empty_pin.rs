@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{EntryOutcome, EntryReport};
 use watchword_auth::{check_hash, is_hash_of_nothing};
 use watchword_import::token_file::{Pin, TokenFile};
@@ -24,7 +24,7 @@ pub(super) fn hashes<'a>(file: &'a TokenFile, reports: &[EntryReport]) -> Vec<&'
 }
 
 /// Those of the empty PIN. It leaves half of the cores to the logins.
-pub(super) fn among<'a>(hashes: &[&'a str]) -> Result<BTreeSet<&'a str>, AdminError> {
+pub(super) fn among<'a>(hashes: &[&'a str]) -> Result<BTreeSet<&'a str>> {
     let threads = std::thread::available_parallelism().map_or(1, usize::from).div_ceil(2);
     let try_all = |share: &[&'a str]| {
         let mut empty = Vec::new();

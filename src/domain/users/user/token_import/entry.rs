@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use watchword_admin_kit::AdminError;
+use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{DeviceKind, DeviceSpec, EntryOutcome, EntryReport, PhoneSpec, parse_phone};
 use watchword_auth::{check_hash, hash_password};
 use watchword_base::clock;
@@ -31,11 +31,11 @@ impl<'a> Planner<'a> {
         entry: &'a Entry,
         spec: &DeviceSpec,
         report: &mut EntryReport,
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         let name = entry.owner.as_ref().map_or("", |owner| &owner.name);
         self.tokens.insert(name, None);
         let serial = self.serial_of(entry).to_owned();
-        let token = file_token(&self.caller, DeviceSpec { serial, ..spec.clone() })?;
+        let token = file_token(self.caller, DeviceSpec { serial, ..spec.clone() })?;
         let (mark, used) = (token.mark, token.oath.used_up());
         report.has_short_key = mark.has_short_key;
         let algorithm = token.oath.algorithm();
@@ -85,7 +85,7 @@ impl<'a> Planner<'a> {
         token: &FileToken,
         device: DeviceId,
         report: &mut EntryReport,
-    ) -> Result<DeviceId, AdminError> {
+    ) -> Result<DeviceId> {
         let totp = if let Oath::Totp(totp) = &token.oath { Some(totp) } else { None };
         let (mark, used, drift) = (token.mark, token.oath.used_up(), totp.map(|totp| totp.drift));
         let advance = AdvanceDevice { device, mark, used, drift, codes: Arc::default() };
@@ -115,7 +115,7 @@ impl<'a> Planner<'a> {
         token: FileToken,
         (old, there): (DeviceId, &Device),
         report: &mut EntryReport,
-    ) -> Result<DeviceId, AdminError> {
+    ) -> Result<DeviceId> {
         let (id, fingerprint) = (token.device.id, token.mark.fingerprint);
         let before = (self.state.clone(), self.plan.changes.len());
         self.change(RevokeDevice { device: old }.into())?;
@@ -140,7 +140,7 @@ impl<'a> Planner<'a> {
         entry: &'a Entry,
         number: &str,
         report: &mut EntryReport,
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         let Some(user) = self.owner_needed(entry, report)? else { return Ok(()) };
         let (number, contact) = (number.to_owned(), Contact::Text);
         let spec = PhoneSpec { number, contact, extension: String::new(), label: String::new() };
@@ -174,7 +174,7 @@ impl<'a> Planner<'a> {
         entry: &'a Entry,
         codes: &[Zeroizing<String>],
         report: &mut EntryReport,
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         let Some(user) = self.owner_needed(entry, report)? else { return Ok(()) };
         let token = entry.owner.as_ref().and_then(|owner| self.tokens.get(owner.name.as_str()));
         // With nothing but these, the user would count as enrolled, and soon be locked out.
@@ -230,7 +230,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Refuses a counter-based token whose counter the file lacks: it would begin at zero again.
-    fn check_counter(&self, spec: &DeviceSpec) -> Result<(), AdminError> {
+    fn check_counter(&self, spec: &DeviceSpec) -> Result<()> {
         if spec.kind == DeviceKind::Hotp && self.file.source == Source::PrivacyIdeaCsv {
             let reason = "the file has no counter, so previously used passcodes could be replayed";
             return Err(AdminError::invalid(reason));
@@ -244,24 +244,20 @@ impl<'a> Planner<'a> {
         entry: &Entry,
         token: &FileToken,
         holder: Option<DeviceId>,
-    ) -> Result<Option<(DeviceId, Arc<Device>)>, AdminError> {
+    ) -> Result<Option<(DeviceId, Arc<Device>)>> {
         let by_serial = || self.state.device_by_serial(&token.device.serial).map(|(id, _)| id);
         let mut found = self.imported.get(&token.mark.fingerprint).copied().or_else(by_serial);
         // An unknown owner is reported when the token is added.
         let owner = self.owner(entry).ok().flatten().and_then(|user| self.state.user(user));
         if let (None, Some(owner)) = (found, owner) {
             let key = (token.key.as_slice(), token.oath.algorithm());
-            found = token_with_key(&self.caller, &self.state, owner, key)?;
+            found = token_with_key(self.caller, &self.state, owner, key)?;
         }
         Ok(found.or(holder).and_then(|id| Some((id, self.state.device(id)?.clone()))))
     }
 
     /// The owner of something that cannot lie in stock.
-    fn owner_needed(
-        &self,
-        entry: &Entry,
-        report: &mut EntryReport,
-    ) -> Result<Option<UserId>, AdminError> {
+    fn owner_needed(&self, entry: &Entry, report: &mut EntryReport) -> Result<Option<UserId>> {
         let user = self.owner(entry)?;
         report.remarks.extend(user.is_none().then(|| "not assigned to a user".to_owned()));
         Ok(user)
@@ -279,7 +275,7 @@ impl<'a> Planner<'a> {
         entry: &Entry,
         advance: AdvanceDevice,
         report: &mut EntryReport,
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         let (id, is_owners) = (advance.device, self.is_owners(entry, advance.device));
         if let Some(place) = self.added.get(&id).filter(|_| !is_owners) {
             return Err(AdminError::invalid(format!(
@@ -336,7 +332,7 @@ impl<'a> Planner<'a> {
         fingerprint: Fingerprint,
         used: UsedUp,
         report: &mut EntryReport,
-    ) -> Result<bool, AdminError> {
+    ) -> Result<bool> {
         let barred = self.state.barred_import(fingerprint);
         if is_off(entry) {
             report.remarks.push(switched_off(entry));
@@ -359,7 +355,7 @@ impl<'a> Planner<'a> {
         user: Option<UserId>,
         (device, mark): (NewDevice, ImportMark),
         report: &mut EntryReport,
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         let (id, pin) = (device.id, self.pin_of(entry, user, report)?);
         let has_pin = pin.is_some();
         let revives = self.state.barred_import(mark.fingerprint).is_some()
@@ -385,14 +381,14 @@ impl<'a> Planner<'a> {
         entry: &Entry,
         user: Option<UserId>,
         report: &mut EntryReport,
-    ) -> Result<Option<Sealed>, AdminError> {
+    ) -> Result<Option<Sealed>> {
         let Some(pin) = entry.pin.as_ref().filter(|_| !self.import.without_pins) else {
             return Ok(None);
         };
         if matches!(pin, Pin::Argon2(hash) if self.hashing.empty.contains(hash.as_str())) {
             return Ok(None);
         }
-        let mut behind = |why: &str| -> Result<Option<Sealed>, AdminError> {
+        let mut behind = |why: &str| -> Result<Option<Sealed>> {
             report.remarks.push(format!("PIN not imported: {why}"));
             Ok(None)
         };

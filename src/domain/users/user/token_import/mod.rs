@@ -17,7 +17,7 @@ pub(crate) mod token;
 use std::collections::BTreeSet;
 
 use data_encoding::BASE64;
-use watchword_admin_kit::{AdminError, Caller, Handler, Repetition};
+use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{
     self as api, BATCH_ROWS_MAX, EntryOutcome, IMPORT_BYTES_MAX, RowOutcome, TokenImport,
     TokenImportReport,
@@ -43,7 +43,7 @@ impl Handler<api::ImportTokenFiles> for Users {
         &self,
         caller: &Caller,
         op: api::ImportTokenFiles,
-    ) -> Result<TokenImportReport, AdminError> {
+    ) -> Result<TokenImportReport> {
         caller.fingerprinter.catch_up().await?;
         let state = caller.state_for(api::ImportTokenFiles::NEEDS).await?;
         let worker = caller.clone();
@@ -70,7 +70,7 @@ fn prepare_files(
     state: &State,
     import: &TokenImport,
     dry_run: bool,
-) -> Result<(TokenImportReport, Changes), AdminError> {
+) -> Result<(TokenImportReport, Changes)> {
     let file = read(import)?;
     let is_makers = file.source.is_from_maker();
     let plan = |hashing| Planner::new(caller, state, &file, import, hashing)?.plan();
@@ -123,7 +123,7 @@ async fn make_changes(
     state: &State,
     mut report: TokenImportReport,
     changes: Changes,
-) -> Result<TokenImportReport, AdminError> {
+) -> Result<TokenImportReport> {
     for batch in changes.chunks(BATCH_ROWS_MAX) {
         let commands: Vec<_> = batch.iter().map(|(_, command)| Ok(command.clone())).collect();
         let outcomes = propose_rows(caller, state, commands, |_, _| false, false).await?;
@@ -140,7 +140,7 @@ async fn make_changes(
     Ok(report)
 }
 
-fn read(import: &TokenImport) -> Result<TokenFile, AdminError> {
+fn read(import: &TokenImport) -> Result<TokenFile> {
     let contents = import.files.iter().map(|file| BASE64.decode(file.content.as_bytes()));
     let contents: Result<Vec<_>, _> = contents.map(|bytes| bytes.map(Zeroizing::new)).collect();
     let contents =

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use watchword_admin_kit::caller::entry_size::fitting;
 use watchword_admin_kit::find::find_user;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::{
     self as api, Country, DeviceKind, DeviceSpec, EntryOutcome, EntryReport, TokenImport, TokenRow,
 };
@@ -14,7 +14,8 @@ use watchword_core::{Command, Refusal, State};
 use watchword_import::token_file::{Entry, Item, Omission, Owner, Source, TokenFile, TokenState};
 
 use super::Changes;
-use super::token::{file_token, makers_token, rehearse};
+use super::token::{file_token, makers_token};
+use crate::user::import_row::{is_about_row, rehearse};
 
 /// Hashing thousands of PINs takes minutes, so the first plan of an import does without.
 #[derive(Default)]
@@ -70,7 +71,7 @@ impl<'a> Planner<'a> {
         file: &'a TokenFile,
         import: &'a TokenImport,
         hashing: PinHashing<'a>,
-    ) -> Result<Self, AdminError> {
+    ) -> Result<Self> {
         let country = import.country.as_deref().map(str::parse::<Country>).transpose();
         let country = country.map_err(|error| AdminError::field("country", error.to_string()))?;
         let marks = state.devices().filter_map(|(id, it)| Some((it.imported.as_ref()?, id)));
@@ -109,7 +110,7 @@ impl<'a> Planner<'a> {
         })
     }
 
-    pub(super) fn plan(mut self) -> Result<Plan, AdminError> {
+    pub(super) fn plan(mut self) -> Result<Plan> {
         let file = self.file;
         for entry in &file.entries {
             let mut report = EntryReport {
@@ -125,10 +126,10 @@ impl<'a> Planner<'a> {
             match self.plan_entry(entry, &mut report) {
                 Ok(()) => {}
                 // What is switched off does not come along anyway, so it stops nothing.
-                Err(error) if is_about_entry(&error) && is_off(entry) => {
+                Err(error) if is_about_row(&error) && is_off(entry) => {
                     report.remarks = vec![switched_off(entry), error.to_string()];
                 }
-                Err(error) if is_about_entry(&error) => {
+                Err(error) if is_about_row(&error) => {
                     (report.outcome, report.remarks) = (EntryOutcome::Bad, vec![error.to_string()]);
                 }
                 Err(error) => return Err(error),
@@ -144,7 +145,7 @@ impl<'a> Planner<'a> {
         Ok(self.plan)
     }
 
-    fn plan_entry(&mut self, entry: &'a Entry, report: &mut EntryReport) -> Result<(), AdminError> {
+    fn plan_entry(&mut self, entry: &'a Entry, report: &mut EntryReport) -> Result<()> {
         if let Some(realm) = entry.owner.as_ref().and_then(|it| other_realm(self.import, it)) {
             report.remarks.push(format!("the user is in realm {realm}"));
             return Ok(());
@@ -169,7 +170,7 @@ impl<'a> Planner<'a> {
         entry: &Entry,
         spec: &DeviceSpec,
         report: &mut EntryReport,
-    ) -> Result<(), AdminError> {
+    ) -> Result<()> {
         let device = DeviceSpec { revive: self.is_named(report), ..spec.clone() };
         let row = TokenRow { username: report.owner.clone(), device };
         report.has_short_key = file_token(self.caller, spec.clone())?.mark.has_short_key;
@@ -192,7 +193,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Adds a change for the present entry, if the caller may make it and the state takes it.
-    pub(super) fn change(&mut self, command: Command) -> Result<(), AdminError> {
+    pub(super) fn change(&mut self, command: Command) -> Result<()> {
         self.caller.check(&self.state, &command)?;
         let command = fitting(&self.state, command)?;
         let command = rehearse(&mut self.state, command)?;
@@ -209,12 +210,12 @@ impl<'a> Planner<'a> {
     }
 
     /// The user whom an entry names.
-    pub(super) fn owner(&self, entry: &Entry) -> Result<Option<UserId>, AdminError> {
+    pub(super) fn owner(&self, entry: &Entry) -> Result<Option<UserId>> {
         entry.owner.as_ref().map(|owner| self.user(&owner.name)).transpose()
     }
 
     /// The user who has `name` in the file.
-    pub(super) fn user(&self, name: &str) -> Result<UserId, AdminError> {
+    pub(super) fn user(&self, name: &str) -> Result<UserId> {
         if let Some(realms) = self.realms.get(&name.to_lowercase()).filter(|it| it.len() > 1)
             && self.import.realm.is_none()
         {
@@ -281,16 +282,6 @@ pub(super) fn is_withdrawn(entry: &Entry) -> bool {
 pub(super) fn note_barred(report: &mut EntryReport) {
     report.revive_as = report.serial.clone().or_else(|| report.owner.clone());
     report.remarks.push(Refusal::ImportBarred.to_string());
-}
-
-pub(super) fn is_about_entry(error: &AdminError) -> bool {
-    matches!(
-        error,
-        AdminError::Refused(_)
-            | AdminError::Invalid(_)
-            | AdminError::Name(_)
-            | AdminError::NotFound { .. }
-    )
 }
 
 fn describe(item: &Item) -> String {

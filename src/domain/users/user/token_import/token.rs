@@ -1,16 +1,15 @@
 //! A token from a file: whether the cluster has it, and the command that adds it.
 
 use watchword_admin_kit::caller::read_modify_write::guarded;
-use watchword_admin_kit::{AdminError, Caller};
+use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::{self as api, DeviceSpec, TokenRow, parse_key, parse_short_key};
-use watchword_base::clock;
-use watchword_core::command::{Entry, ImportDevice, NewDevice, RecordVersion};
+use watchword_core::command::{ImportDevice, NewDevice, RecordVersion};
 use watchword_core::factor::{KEY_BYTES_MIN, is_same_key};
 use watchword_core::id::{DeviceId, UserId};
 use watchword_core::mutant::Mutant;
 use watchword_core::user::device::{Device, Kind, Oath};
 use watchword_core::user::import::{Fingerprint, ImportMark};
-use watchword_core::{Applied, Command, Refusal, State};
+use watchword_core::{Command, Refusal, State};
 use watchword_keys::Owner;
 use zeroize::Zeroizing;
 
@@ -25,7 +24,7 @@ pub(super) struct FileToken {
 }
 
 impl FileToken {
-    pub(super) fn check_length(&self, allows_short_keys: bool) -> Result<(), AdminError> {
+    pub(super) fn check_length(&self, allows_short_keys: bool) -> Result<()> {
         if !self.mark.has_short_key || allows_short_keys {
             return Ok(());
         }
@@ -36,7 +35,7 @@ impl FileToken {
     }
 }
 
-pub(super) fn file_token(caller: &Caller, spec: DeviceSpec) -> Result<FileToken, AdminError> {
+pub(super) fn file_token(caller: &Caller, spec: DeviceSpec) -> Result<FileToken> {
     let spec = spec.resolved()?;
     let read = |text: &str| parse_key(text).or_else(|error| parse_short_key(text).ok_or(error));
     let (device, key) = device_with_key(caller, &spec, spec.key.as_deref().map(read).transpose()?)?;
@@ -55,7 +54,7 @@ pub(crate) fn makers_token(
     state: &State,
     row: TokenRow,
     allows_short_keys: bool,
-) -> Result<Command, AdminError> {
+) -> Result<Command> {
     let revives = row.device.revive;
     let token = file_token(caller, row.device)?;
     let serial = &token.device.serial;
@@ -91,7 +90,7 @@ pub(super) fn check_same(
     token: &FileToken,
     id: DeviceId,
     there: &Device,
-) -> Result<(), AdminError> {
+) -> Result<()> {
     // Before the answer shows whether the key and the user are right.
     state.check_permission(&caller.context.actor, api::ImportTokens::NEEDS, there.user)?;
     let refused = |what: &str| {
@@ -128,15 +127,5 @@ pub(super) fn if_same_devices(state: &State, user: Option<UserId>, command: Comm
     match user {
         Some(user) => guarded(RecordVersion::devices(state, user), command),
         None => command,
-    }
-}
-
-/// Applies a command to a copy of the state, so that the next row is checked against this one, too.
-pub(crate) fn rehearse(state: &mut State, command: Command) -> Result<Command, AdminError> {
-    let entry = Entry { time: clock::now(), command };
-    match state.apply(u64::MAX, &entry) {
-        Applied::Done => Ok(entry.command),
-        Applied::Refused(refusal) => Err(refusal.into()),
-        _ => Err(AdminError::UnexpectedResult),
     }
 }
