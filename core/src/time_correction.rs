@@ -8,6 +8,7 @@
 //! Some times stay as they are:
 //!
 //! * The dates in policies, exemptions and restrictions. Administrators choose them, whatever the clock shows.
+//! * The history, the measured time, and the times that a directory reports.
 //! * The times of leases. They stand for steps that a deputy may accept, and it may not hear of this.
 //! * The steps of barred imports. One that was accepted while the time was ahead must stay used up.
 //! * The times of incidents. The sender takes a time in the future for long ago.
@@ -36,6 +37,7 @@ use crate::time::Timestamp;
 use crate::user::activation::{Activation, Activations};
 use crate::user::device::{Device, Oath, Totp};
 use crate::user::enrolment::Enrolments;
+use crate::user::reminder::Reminder;
 use crate::user::{Block, Bypass, User};
 
 /// The way back from a time that was ahead.
@@ -45,6 +47,8 @@ pub(crate) struct Shift {
     now: Timestamp,
     /// How far the latest entry's time was ahead of it.
     by_ms: u64,
+    /// See [`Rules::corrects_all_times`](crate::format::Rules::corrects_all_times).
+    pub(crate) corrects_all_times: bool,
 }
 
 impl Shift {
@@ -87,17 +91,17 @@ impl State {
         if by_ms <= TIME_AHEAD_MS {
             return;
         }
-        let shift = Shift { now, by_ms };
+        let shift = Shift { now, by_ms, corrects_all_times: self.rules().corrects_all_times };
         self.correct_steps(shift);
         self.correct_links(shift);
         let ahead = std::mem::replace(&mut self.time, now);
         self.correct_users(shift);
         self.correct_sign_ins(shift);
-        // An end that lies after the latest entry moves back with it. An earlier end may have been
-        // set before the clock ran ahead, so it stays as the administrator set it.
+        // Nobody knows when an overlap began. It had better end too early than come back.
+        let stays_until = if shift.corrects_all_times { now } else { ahead };
         change(
             &mut self.clients,
-            |client| previous_secret_end(client).is_some_and(|until| until > ahead),
+            |client| client.previous_secret_until().is_some_and(|until| until > stays_until),
             |client| correct_previous_secret(client, shift),
         );
         // A key that has signed goes on doing so. One that waits keeps the rest of its delay.
@@ -131,10 +135,12 @@ impl State {
         if let Some(due) = self.https.order.due {
             Arc::make_mut(&mut self.https).order.due = Some(shift.moment(due));
         }
-        self.end_undated_grants();
+        self.end_undated_grants(shift);
     }
 
     fn correct_users(&mut self, shift: Shift) {
+        let guesses = |it: &Guesses| Guesses { last: shift.moment(it.last), ..*it };
+        let habits = |it: &Habits| Habits { active: shift.moment(it.active), ..it.clone() };
         change(
             &mut self.users,
             |user| is_user_ahead(user, shift),
@@ -146,6 +152,10 @@ impl State {
             |entry| {
                 entry.deleted = shift.moment(entry.deleted);
                 correct_user(&mut entry.user, shift);
+                if shift.corrects_all_times {
+                    entry.guesses = entry.guesses.as_ref().map(guesses);
+                    entry.habits = entry.habits.as_ref().map(habits);
+                }
             },
         );
         for devices in [&mut self.devices, &mut self.deleted.devices] {
@@ -156,16 +166,19 @@ impl State {
             );
         }
         change_all(&mut self.annotations, |notes| Arc::new(notes.corrected(shift)));
-        change_all(&mut self.guesses, |it| Guesses { last: shift.moment(it.last), ..*it });
+        change_all(&mut self.guesses, guesses);
         change_all(&mut self.denied_inputs, |inputs| {
             inputs.iter().map(|it| DeniedInput { seen: shift.moment(it.seen), ..*it }).collect()
         });
-        change_all(&mut self.habits, |it| Habits { active: shift.moment(it.active), ..it.clone() });
+        change_all(&mut self.habits, habits);
         self.habits_since = shift.moment(self.habits_since);
     }
 
     fn correct_sign_ins(&mut self, shift: Shift) {
         self.attempts.correct_time(shift);
+        if shift.corrects_all_times {
+            self.redemptions.use_up_forgotten(&self.attempts, shift.now);
+        }
         self.browsers.correct_time(shift);
         self.sms_dedup.0.rewrite(|seen| SeenSms { at: shift.moment(seen.at), ..*seen });
         self.accepted_logins
@@ -182,15 +195,24 @@ impl State {
     }
 
     /// Nobody knows when these began. A user who needs one gets a new one.
-    fn end_undated_grants(&mut self) {
+    fn end_undated_grants(&mut self, shift: Shift) {
         self.access_passes = OrdMap::default();
         self.help_calls = OrdMap::default();
         self.enrolments = Enrolments::default();
         // Letters cannot be sent again so easily, and their deadline is a date.
         let letters = self.activations.iter().filter(|it| it.campaign.is_some());
-        self.activations = Activations::from_records(
+        let mut kept = Activations::from_records(
             letters.map(|it| Activation { requests: None, ..*it }).collect(),
         );
+        if shift.corrects_all_times {
+            change_all(&mut self.activations.reminders, |it| Reminder {
+                mailed: shift.moment(it.mailed),
+                ..*it
+            });
+            self.make_reminders_due(shift.now, |invitation| invitation.campaign.is_none());
+            kept.reminders = self.activations.reminders.clone();
+        }
+        self.activations = kept;
         for (&campaign, _) in self.campaigns.records.clone().iter() {
             self.follow_campaign_codes(campaign);
         }
@@ -271,16 +293,6 @@ fn change<K: Ord + Clone, V: Clone>(
 
 fn change_all<K: Ord + Copy, V: Clone>(map: &mut OrdMap<K, V>, changed: impl Fn(&V) -> V) {
     *map = map.iter().map(|(&key, value)| (key, changed(value))).collect();
-}
-
-fn previous_secret_end(client: &Client) -> Option<Timestamp> {
-    if let Some(radius) = client.radius() {
-        return Some(radius.previous_secret.as_ref()?.until);
-    }
-    match &client.web()?.protocol {
-        WebProtocol::Oidc(oidc) => Some(oidc.secret?.previous?.until),
-        WebProtocol::Entra(_) | WebProtocol::Saml(_) | WebProtocol::Proxy(_) => None,
-    }
 }
 
 fn correct_previous_secret(client: &mut Client, shift: Shift) {

@@ -328,18 +328,21 @@ impl Accesses {
 
     /// Corrects times that a clock has stamped while it ran ahead. An end that lies after the
     /// latest entry, at `ahead`, moves back with it. If `stays_ended`, a session that has ended by then
-    /// does not come back: its user may have signed out, or have been blocked.
+    /// does not come back: its user may have signed out, or have been blocked. A key from before
+    /// the clock ran ahead keeps an end that only that clock has reached.
     pub(crate) fn correct_time(&mut self, shift: Shift, ahead: Timestamp, stays_ended: bool) {
         let moved = |(id, access): (AccessId, &Access)| {
             let until = access.until.map(|end| match end > ahead {
                 true => shift.back(end),
                 false if stays_ended && access.person().is_some() => shift.moment(end),
+                false if shift.corrects_all_times => shift.end(access.since, end),
                 false => end,
             });
             let moment = |at| shift.moment(at);
             let (since, used, shown) =
                 (moment(access.since), access.used.map(moment), access.shown.map(moment));
-            (id, Arc::new(Access { since, until, used, shown, ..access.clone() }))
+            let evidence = access.evidence.as_ref().map(|it| it.corrected(shift));
+            (id, Arc::new(Access { since, until, used, shown, evidence, ..access.clone() }))
         };
         // Applications are told when a factor was shown, and nobody knows that of such a session.
         let is_dated = |(_, access): &(AccessId, &Access)| {

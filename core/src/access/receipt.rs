@@ -146,6 +146,10 @@ impl Receipts {
             let until = shift.end(receipt.until.minus_ms(REPETITION_MS), receipt.until);
             Arc::new(Receipt { until, ..Receipt::clone(receipt) })
         });
+        if shift.corrects_all_times {
+            let until = self.earlier.until;
+            self.earlier.until = shift.end(until.minus_ms(2 * REPETITION_MS), until);
+        }
     }
 }
 

@@ -237,6 +237,11 @@ rules! {
         /// Adding a member again, removing a non-member or setting the same end date is recorded as a decision.
         records_confirmations,
 
+        // Time.
+        /// A correction of the time also reaches expired API keys and secrets, evidence and other stored times.
+        /// It keeps reminders, and frees no sign-in or challenge that was used before the clock jumped.
+        corrects_all_times,
+
         // Upgrades.
         /// The owners get the notices of sensitive changes until somebody names recipients.
         notifies_owners,

@@ -278,6 +278,11 @@ impl Drills {
             ..drill.clone()
         };
         self.records = self.iter().map(|drill| (drill.number, Arc::new(moved(drill)))).collect();
+        if shift.corrects_all_times {
+            self.trials = self.trials.iter().map(|(&key, it)| (key, it.corrected(shift))).collect();
+            self.ignored =
+                self.ignored.iter().map(|(&key, it)| (key, it.corrected(shift))).collect();
+        }
     }
 }
 

@@ -5,6 +5,7 @@
 
 use super::{DrillRole, RadiusGateway};
 use crate::time::Timestamp;
+use crate::time_correction::Shift;
 
 /// Identifies a sign-in during a drill. A retry may be a new request, so only the user and the gateway count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -86,6 +87,16 @@ pub(crate) enum TrialStage {
     Failed,
 }
 
+impl IgnoredSignIn {
+    pub(super) fn corrected(self, shift: Shift) -> Self {
+        Self {
+            since: shift.moment(self.since),
+            deadline: shift.end(self.since, self.deadline),
+            answered: self.answered.map(|time| shift.moment(time)),
+        }
+    }
+}
+
 impl Trial {
     /// Whether the silenced nodes answer the gateway again.
     pub(super) fn is_spared(&self) -> bool {
@@ -132,6 +143,20 @@ impl Trial {
             TrialStage::Moved { at, .. } if sign_in.since > at => self.stage = TrialStage::Failed,
             _ => {}
         }
+    }
+
+    pub(super) fn corrected(self, shift: Shift) -> Self {
+        let stage = match self.stage {
+            TrialStage::Ignored(since) => TrialStage::Ignored(shift.moment(since)),
+            TrialStage::Spared { since, at } => {
+                TrialStage::Spared { since: shift.moment(since), at: shift.moment(at) }
+            }
+            TrialStage::Moved { at, took_ms } => {
+                TrialStage::Moved { at: shift.moment(at), took_ms }
+            }
+            TrialStage::Unaffected | TrialStage::Failed => self.stage,
+        };
+        Self { stage, ..self }
     }
 
     pub(super) fn verdict(&self) -> DrillVerdict {

@@ -604,6 +604,11 @@ impl Attempts {
         let correct_time = |block: &mut Arc<Vec<Attempt>>| {
             for attempt in Arc::make_mut(block) {
                 attempt.time = shift.moment(attempt.time);
+                if shift.corrects_all_times
+                    && let Some(alone) = &mut attempt.alone
+                {
+                    Arc::make_mut(alone).time = shift.moment(alone.time);
+                }
             }
         };
         let blocks: Vec<_> = self.blocks.iter().filter(|(_, block)| is_ahead(block)).collect();

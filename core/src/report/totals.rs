@@ -192,6 +192,11 @@ impl Totals {
         self.last_uses = self.last_uses.iter().map(|(id, at)| (*id, now.min(*at))).collect();
         self.counted_until = shift.moment(self.counted_until);
         self.mailed_until = self.mailed_until.min(today);
+        if shift.corrects_all_times {
+            for &(from, until) in std::mem::take(&mut self.gaps).iter() {
+                self.note_gap(shift.moment(from)..shift.moment(until));
+            }
+        }
     }
 
     fn number_of(&mut self, series: &Series) -> u32 {

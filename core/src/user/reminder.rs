@@ -13,7 +13,7 @@ use crate::state::State;
 use crate::sync::Standing;
 use crate::time::{DAY_MS, Timestamp};
 use crate::user::User;
-use crate::user::activation::CodeDigest;
+use crate::user::activation::{Activation, CodeDigest};
 
 /// People are also reminded so many days before a deadline.
 const DAYS_BEFORE_END: [u64; 4] = [14, 7, 3, 1];
@@ -33,7 +33,8 @@ pub struct Reminder {
     pub for_ms: u64,
     /// Whose right the invitation depends on.
     pub issuer: Option<Issuer>,
-    /// When the latest mail went out. Earlier, if a new data key has ended its link.
+    /// When the latest mail went out. Earlier, if a new data key or a correction of the time has
+    /// ended its link.
     pub mailed: Timestamp,
     /// How many reminders there were.
     pub count: u32,
@@ -120,16 +121,25 @@ impl State {
     /// Ends all invitations, because a new data key cannot check their codes. They would keep their
     /// people out of the portal. Whoever loses a mailed link is due for a reminder, with a new one.
     pub(crate) fn void_invitations(&mut self, now: Timestamp) {
+        self.make_reminders_due(now, |_| true);
+        self.repeat_campaign_emails();
+        self.activations.forget_codes();
+    }
+
+    /// Makes a reminder due at `now` for each user whose open invitation `is_ending`.
+    pub(crate) fn make_reminders_due(
+        &mut self,
+        now: Timestamp,
+        is_ending: fn(&Activation) -> bool,
+    ) {
         let long_ago = Timestamp(now.0.saturating_sub(self.settings.reminder_days() * DAY_MS));
-        let open = self.activations.iter().filter(|invitation| invitation.expires > now);
-        let invited: Vec<_> = open.map(|invitation| invitation.user).collect();
+        let ending = self.activations.iter().filter(|it| it.expires > now && is_ending(it));
+        let invited: Vec<_> = ending.map(|invitation| invitation.user).collect();
         for user in invited {
             if let Some(reminder) = self.activations.reminders.get_mut(&user) {
                 reminder.mailed = reminder.mailed.min(long_ago);
             }
         }
-        self.repeat_campaign_emails();
-        self.activations.forget_codes();
     }
 
     fn may_remind(&self, id: UserId, reminder: &Reminder) -> bool {

@@ -147,6 +147,7 @@ impl Logouts {
     /// Corrects times that a clock has stamped while it ran ahead.
     pub(crate) fn correct_time(&mut self, shift: Shift) {
         self.pending = self.pending.iter().map(|(&key, &at)| (key, shift.moment(at))).collect();
+        self.evidence = self.evidence.iter().map(|(&key, it)| (key, it.corrected(shift))).collect();
     }
 }
 

@@ -1,15 +1,25 @@
 //! Puts the state's time back after a clock ran ahead. Whatever that clock has granted or taken
 //! away ends at the right time.
 
-use watchword_core::command::{BlockUser, CorrectTime, Finding, GrantBypass, InviteApp};
+use watchword_core::client::{CONSOLE, FirstFactor, PreviousSecret};
+use watchword_core::command::{
+    AddClient, AddKey, AddTotals, BlockUser, CorrectTime, DeleteUser, Finding, GrantBypass,
+    InviteApp, LoginClaim, UseKey,
+};
+use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::login::attempt::{Acceptance, Reason, Verdict};
+use watchword_core::report::totals::TotalsBatch;
+use watchword_core::sealed::{KeyId, Sealed};
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, State};
 
+use crate::access::revocation::root;
 use crate::common::*;
 
 const MINUTE: u64 = 60_000;
 const DAY: u64 = 24 * 60 * MINUTE;
+/// The time to which [`Replica::jump_ahead`] sets the clock.
+const AHEAD: u64 = START + 400 * DAY;
 const BY_TOTP: Verdict =
     Verdict::Accepted(Acceptance::Passcode(watchword_core::id::DeviceId([2; 16])));
 
@@ -30,6 +40,156 @@ fn replica() -> Replica {
     }
     assert_eq!(replica.apply(found()), Applied::Done);
     replica
+}
+
+impl Replica {
+    /// Lets the clock run ahead. The history keeps its dates, so its new segment begins a second
+    /// before anything else happens.
+    pub(crate) fn jump_ahead(&mut self) {
+        self.now = AHEAD;
+        self.change(&root(), new_user(99, "zoe", Vec::new()));
+        self.now += 1_000;
+    }
+
+    /// Corrects the time to a minute after the start.
+    pub(crate) fn correct_time(&mut self) {
+        self.now = START + MINUTE;
+        assert_eq!(self.apply(CorrectTime.into()), Applied::Done);
+    }
+
+    /// Whether any field of the snapshot has a time from after [`Self::jump_ahead`].
+    pub(crate) fn has_time_ahead(&self) -> bool {
+        let bytes = self.state.encode().expect("it encodes");
+        let mut numbers = bytes.array_windows().map(|window| u64::from_le_bytes(*window));
+        numbers.any(|number| (AHEAD + 1..AHEAD + 100 * DAY).contains(&number))
+    }
+}
+
+fn add_key(replica: &mut Replica, for_ms: u64) {
+    replica.change(&root(), AddClient(put_program(1)));
+    replica.change(&root(), AddKey { for_ms: Some(for_ms), ..new_key(1, 1, Vec::new()) });
+}
+
+fn keep_previous_secret(replica: &mut Replica) {
+    let mut put = put_client(1, "vpn", "10.0.0.0/8", policy(FirstFactor::local(), true));
+    let until = Timestamp(replica.now + 5 * MINUTE);
+    let previous = PreviousSecret { secret: Sealed::new(b"previous"), until };
+    radius_fields(&mut put).previous_secret = Some(previous);
+    replica.change(&root(), AddClient(put));
+}
+
+fn delete_active_user(replica: &mut Replica) {
+    replica.log_in(CONSOLE);
+    replica.decide(conclude(replica.index(), Finding::Failed(Reason::PasscodeWrong)));
+    assert!(replica.state.habits(user_id(1)).is_some());
+    assert!(replica.state.guesses(user_id(1)).is_some());
+    replica.change(&root(), DeleteUser { user: user_id(1) });
+}
+
+fn rotate_data_key(replica: &mut Replica) {
+    let rotation = UseKey {
+        key: KeyId([1; 4]),
+        generation: 1,
+        holders: vec![1],
+        request_keys: vec![sealed_under(1)],
+        fingerprint_key: None,
+    };
+    replica.change(&root(), rotation);
+}
+
+fn note_gap(replica: &mut Replica, from: u64) {
+    let until = Timestamp(replica.now);
+    let counted = replica.state.totals().counted();
+    let gap = Some((Timestamp(from), until));
+    let batch = Box::new(TotalsBatch { next: counted, until, gap, ..TotalsBatch::default() });
+    assert_eq!(replica.apply(AddTotals { counted, batch }.into()), Applied::Done);
+}
+
+/// Something that stores a time, and its name.
+type Case = (&'static str, fn(&mut Replica));
+
+const CASES: [Case; 6] = [
+    ("API key", |replica| add_key(replica, 5 * MINUTE)),
+    ("previous secret", keep_previous_secret),
+    ("session", |replica| _ = replica.sign_in(CONSOLE, 1)),
+    ("deleted user", delete_active_user),
+    ("earlier request keys", rotate_data_key),
+    ("gap in the totals", |replica| note_gap(replica, START)),
+];
+
+/// The cases that leave a time ahead, if the clock has run on for `ms` after them.
+fn missed_cases(level: u32, ms: u64) -> Vec<&'static str> {
+    let mut missed = Vec::new();
+    for (name, happen) in CASES {
+        let mut replica = Replica::with_alice_at(level);
+        assert_eq!(replica.apply(found()), Applied::Done);
+        replica.jump_ahead();
+        happen(&mut replica);
+        replica.now += ms;
+        assert_eq!(replica.apply(create_token(1, 1)), Applied::Done);
+        replica.correct_time();
+        if replica.has_time_ahead() {
+            missed.push(name);
+        }
+    }
+    missed
+}
+
+#[test]
+fn correction_leaves_no_time_of_the_wrong_clock() {
+    // The key and the secret have expired after ten minutes.
+    for ms in [10 * MINUTE, 0] {
+        assert_eq!(missed_cases(FEATURE_LEVEL, ms), [""; 0], "after {ms} ms");
+    }
+}
+
+#[test]
+fn correction_at_level_five_misses_what_its_release_did() {
+    assert_eq!(missed_cases(5, 10 * MINUTE), CASES.map(|(name, _)| name));
+}
+
+#[test]
+fn api_key_that_expired_while_the_clock_was_ahead_works_only_if_it_is_from_before() {
+    for is_from_before in [false, true] {
+        let mut replica = replica();
+        if !is_from_before {
+            replica.jump_ahead();
+        }
+        add_key(&mut replica, 5 * MINUTE);
+        replica.now = AHEAD + 10 * MINUTE;
+        assert_eq!(replica.apply(new_user(4, "dave", Vec::new())), Applied::Done);
+        replica.correct_time();
+        let key = replica.state.valid_access(access_id(1), replica.state.time());
+        assert_eq!(key.is_some(), is_from_before);
+    }
+}
+
+#[test]
+fn gap_that_only_the_wrong_clock_made_is_dropped() {
+    let mut replica = replica();
+    replica.jump_ahead();
+    note_gap(&mut replica, START);
+    replica.now += 10 * MINUTE;
+    assert_eq!(replica.apply(new_user(4, "dave", Vec::new())), Applied::Done);
+    replica.correct_time();
+    assert_eq!(replica.state.totals().gaps().count(), 0);
+}
+
+#[test]
+fn challenge_that_was_answered_before_the_jump_stays_answered() {
+    let mut replica = replica();
+    let answer = |replica: &mut Replica, number, expires| {
+        let claim = conclude(replica.index(), passcode(1, replica.state.attempts().next()));
+        replica.verdict(LoginClaim { challenge: Some(challenge(number, expires)), ..claim })
+    };
+    assert!(matches!(answer(&mut replica, 1, START + 5 * MINUTE), Verdict::Accepted(_)));
+    replica.jump_ahead();
+    for number in [2, 3] {
+        assert!(matches!(answer(&mut replica, number, AHEAD + MINUTE), Verdict::Accepted(_)));
+    }
+    replica.correct_time();
+    let again = answer(&mut replica, 1, START + 5 * MINUTE);
+    assert_eq!(again, Verdict::Refused(Reason::ChallengeAnswered));
 }
 
 #[test]

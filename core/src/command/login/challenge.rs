@@ -52,7 +52,7 @@ fn decide_by_answer(
     let &OpenChallenge { id, expires, first, .. } = open;
     if (open.asked.tells() || is_collected(state, open)) && expires > at.now {
         // The client still holds a token for this challenge. It must not open another question.
-        state.answered_challenges.record(ChallengeRef { id, expires }, at.now);
+        state.answered_challenges.record(ChallengeRef { id, expires }, at.now, state.rules());
     }
     let command = LoginClaim { challenge: None, ..open.unanswered.clone() };
     let proven = match answer {

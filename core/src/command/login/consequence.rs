@@ -202,7 +202,7 @@ pub(super) fn use_question(state: &mut State, at: Moment, challenge: ChallengeRe
     if challenge.expires <= at.now {
         return false;
     }
-    state.answered_challenges.record(challenge, at.now);
+    state.answered_challenges.record(challenge, at.now, state.rules());
     let open = state.open_challenges.take(challenge.id);
     if let Some(open) = &open {
         supersede(state, at, open);

@@ -13,7 +13,7 @@ pub struct EndTicket {
 
 impl Apply for EndTicket {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
-        state.answered_challenges.record(self.ticket, at.now);
+        state.answered_challenges.record(self.ticket, at.now, state.rules());
         Ok(())
     }
 }

@@ -1,6 +1,8 @@
 //! Why a user got in. A session, token, cookie, bind or redemption keeps this, and works for as long as
 //! `Situation::upholds` it. `docs/develop/decisions/grants.md` has the design.
 
+use std::sync::Arc;
+
 use smol_str::SmolStr;
 
 use super::policy;
@@ -13,6 +15,7 @@ use crate::login::attempt::{Acceptance, Asker, Exemption, Verdict};
 use crate::mutant::Mutant;
 use crate::state::State;
 use crate::time::Timestamp;
+use crate::time_correction::Shift;
 use crate::user::User;
 use crate::user::device::Device;
 use crate::user::strength::{PasskeyGrade, PasskeyRule};
@@ -48,6 +51,12 @@ impl Evidence {
             allowed,
             passkeys: PasskeyRule::default(),
         }
+    }
+
+    /// The same evidence, with its time corrected if a clock stamped it while it ran ahead.
+    pub(crate) fn corrected(&self, shift: Shift) -> Arc<Self> {
+        let time = if shift.corrects_all_times { shift.moment(self.time) } else { self.time };
+        Arc::new(Self { time, ..self.clone() })
     }
 }
 

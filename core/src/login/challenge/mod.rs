@@ -9,6 +9,7 @@ pub mod open_challenge;
 pub(crate) mod sms_dedup;
 pub mod unfinished;
 
+use crate::format::Rules;
 use crate::id::{ChallengeId, RequestId};
 use crate::limits::{CHALLENGE_MS_MAX, CHALLENGES_MAX};
 use crate::login::attempt::Attempt;
@@ -38,7 +39,7 @@ impl ChallengeRef {
     }
 }
 
-/// The challenges that have been answered and have not yet expired.
+/// The challenges that have been answered. Some may have expired.
 #[derive(Clone, Default)]
 pub struct AnsweredChallenges {
     by_expiry: OrdMap<(Timestamp, ChallengeId), ()>,
@@ -51,14 +52,25 @@ impl AnsweredChallenges {
     }
 
     /// Records the answer to `challenge`. Drops answers that have expired at `now`.
-    pub(crate) fn record(&mut self, challenge: ChallengeRef, now: Timestamp) {
+    pub(crate) fn record(&mut self, challenge: ChallengeRef, now: Timestamp, rules: Rules) {
         self.by_expiry.insert((challenge.expires, challenge.id), ());
+        let reached = if rules.corrects_all_times { self.surely_reached(now) } else { now };
         while let Some(&oldest) = self.by_expiry.get_min().map(|(key, ())| key) {
-            if oldest.0 > now && self.by_expiry.len() <= CHALLENGES_MAX {
+            if oldest.0 > reached && self.by_expiry.len() <= CHALLENGES_MAX {
                 break;
             }
             self.by_expiry.remove(&oldest);
         }
+    }
+
+    /// A time that has come even if the clock has jumped ahead to `now`, and is corrected later.
+    ///
+    /// It starts from an expiry that is a challenge's longest life ago. If that is from after the jump,
+    /// so much time has really passed. If it is from before, it lies at most that long after the jump.
+    fn surely_reached(&self, now: Timestamp) -> Timestamp {
+        let bound = (now.minus_ms(CHALLENGE_MS_MAX), ChallengeId([0; 16]));
+        let latest = self.by_expiry.get_prev(&bound);
+        latest.map_or(Timestamp(0), |((expires, _), ())| expires.minus_ms(CHALLENGE_MS_MAX))
     }
 
     /// Returns all answered challenges, in the order in which they expire.

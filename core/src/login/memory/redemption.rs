@@ -4,8 +4,8 @@
 //! one. So it redeems each accepted login before it lets the user in, and the log allows that once.
 
 use crate::id::RequestId;
-use crate::limits::REDEEMED_MS;
-use crate::login::attempt::Attempts;
+use crate::limits::{REDEEM_MS, REDEEMED_MS};
+use crate::login::attempt::{Attempts, Verdict};
 use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 
@@ -55,6 +55,20 @@ impl Redemptions {
             }
             self.by_attempt.remove(&oldest.attempt);
             self.sign_ins.remove(&oldest.sign_in);
+        }
+    }
+
+    /// After a correction of the time to `now`, counts a recent sign-in as redeemed if the wrong clock
+    /// may have expired its redemption. [`Self::expire`] drops the oldest first, so these come before
+    /// all that are left.
+    pub(crate) fn use_up_forgotten(&mut self, attempts: &Attempts, now: Timestamp) {
+        let Some(&(oldest, _)) = self.by_attempt.get_min() else { return };
+        for (number, attempt) in attempts.iter_from(0).take_while(|(number, _)| *number < oldest) {
+            let is_accepted = matches!(attempt.verdict, Verdict::Accepted(_));
+            if is_accepted && now.ms_since(attempt.time) < REDEEM_MS {
+                let request = attempt.request;
+                self.insert(Redemption { attempt: number, sign_in: request, request });
+            }
         }
     }
 

@@ -200,3 +200,16 @@ fn a_journal_brings_nothing_back_about_a_person_who_was_erased() {
     assert_eq!(records.len(), 1);
     assert!(!String::from_utf8_lossy(&records[0].bytes).contains("203.0.113.77"));
 }
+
+#[test]
+fn correction_moves_the_time_of_an_offline_sign_in() {
+    let mut cluster = cluster();
+    done(&mut cluster, allow(LISBON, "lisbon"));
+    cluster.jump_ahead();
+    renew(&mut cluster, LISBON, HOLDER);
+    let journal = one_login(&cluster);
+    cluster.now += MINUTE;
+    done(&mut cluster, journal);
+    cluster.correct_time();
+    assert_eq!(latest(&cluster).decided(), Timestamp(START + 1_000));
+}

@@ -132,3 +132,23 @@ fn one_drill_runs_at_a_time_and_the_oldest_results_give_way() {
         DRILLS_MAX
     );
 }
+
+#[test]
+fn correction_leaves_no_time_ahead_in_a_running_drill() {
+    let mut replica = cluster(|_| {});
+    replica.jump_ahead();
+    done(&mut replica, start(&[1], 600_000));
+    // Gateway 1 has lost its sign-in, 2 has failed over, and 3 still waits.
+    let reports = [(1, 1, IGNORED), (1, 2, IGNORED), (2, 2, ANSWERED), (1, 3, IGNORED)];
+    for (node, number, handling) in reports {
+        replica.now += 4_000;
+        let key = SignInKey { gateway: gateway(number), user: 7 };
+        let requests = vec![DrillRequest { key, age_ms: 0, handling }];
+        done(&mut replica, NoteDrillRequests { drill: 1, node, requests });
+    }
+    replica.correct_time();
+    assert!(!replica.has_time_ahead());
+    let drills = &replica.state.gateways().drills;
+    let is_overdue = |ms| drills.has_overdue(replica.state.time().plus_ms(ms));
+    assert_eq!([9_999, 10_000].map(is_overdue), [false, true]);
+}

@@ -475,15 +475,15 @@ fn a_wrong_guess_counts_though_the_question_is_over() {
 }
 
 #[test]
-fn answered_challenges_are_forgotten_when_they_expire() {
+fn answered_challenges_are_forgotten_twenty_minutes_after_they_expire() {
     let mut replica = Replica::with_alice();
     for number in 0..50 {
         let mut command = conclude(u64::from(number), Finding::Failed(Reason::PasscodeUsed));
         command.challenge = Some(challenge(number, replica.now + 1_000));
         replica.decide(command);
-        replica.now += 100;
+        replica.now += 60_000;
     }
-    assert!(replica.state.answered_challenges().iter().count() <= 11);
+    assert_eq!(replica.state.answered_challenges().iter().count(), 21);
 }
 
 #[test]

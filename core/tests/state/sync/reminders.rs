@@ -270,3 +270,19 @@ fn reminders_repeat_a_link_to_the_app_but_never_make_one() {
     replica.change(&root(), set_password(user));
     assert!(claim(&mut replica, user, 2) && !activates(&replica, 2));
 }
+
+#[test]
+fn correction_ends_a_mailed_link_and_makes_its_reminder_due() {
+    for is_mailed_ahead in [false, true] {
+        let (mut replica, user) = with_invited();
+        replica.jump_ahead();
+        if is_mailed_ahead {
+            replica.change(&root(), invite(user, 2, 30));
+            note_mailed(&mut replica, 2, 30);
+        }
+        replica.correct_time();
+        assert!(!replica.has_time_ahead());
+        assert!(!replica.state.activations().invites(user, replica.state.time()));
+        assert!(claim(&mut replica, user, 3));
+    }
+}

@@ -249,3 +249,17 @@ fn no_token_outlives_lost_entries_or_was_dated_by_a_wrong_clock() {
     assert_eq!(replica.apply(CorrectTime.into()), Applied::Done);
     assert_eq!(valid(&replica.state), [true, false]);
 }
+
+#[test]
+fn sign_in_that_was_redeemed_before_the_clock_jumped_stays_redeemed() {
+    let redeem = |attempt, n| Command::from(enter(WIKI, attempt, n).login);
+    let mut replica = signed_in();
+    assert_eq!(replica.apply(redeem(0, 1)), Applied::Done);
+    replica.jump_ahead();
+    let redeemed = replica.decide(replica.claim_at(WIKI, (replica.password(), PASSKEY)));
+    let waiting = replica.decide(replica.claim_at(WIKI, (replica.password(), PASSKEY)));
+    assert_eq!(replica.apply(redeem(redeemed.attempt, 2)), Applied::Done);
+    replica.correct_time();
+    assert_eq!(replica.apply(redeem(0, 3)), Applied::Refused(Refusal::RedeemedAlready));
+    assert_eq!(replica.apply(redeem(waiting.attempt, 4)), Applied::Done);
+}

@@ -149,3 +149,14 @@ fn sessions_and_their_logouts_outlast_a_snapshot() {
     reload(&mut replica);
     assert_eq!(pending(&replica.state), [logout(&replica.state)]);
 }
+
+#[test]
+fn correction_leaves_no_time_ahead_in_a_session_at_an_application() {
+    let mut replica = company();
+    replica.change(&root(), listening(&[]));
+    replica.jump_ahead();
+    assert_eq!(replica.open_web(WIKI, (replica.password(), TOKEN), 50, None), Applied::Done);
+    assert_eq!(replica.apply(enter(WIKI, 0, ONLINE).into()), Applied::Done);
+    replica.correct_time();
+    assert!(!replica.has_time_ahead());
+}
