@@ -101,7 +101,11 @@ fn said_in_app() -> Said {
 }
 
 fn said_in_emails() -> Said {
-    arguments(&sources(&["admin", "auth", "delivery"], &["rs"]), "Phrase(", '"')
+    arguments(
+        &sources(&["admin", "admin_kit", "auth", "delivery", "domain"], &["rs"]),
+        "Phrase(",
+        '"',
+    )
 }
 
 /// The literals that follow `call` in `sources`. Their only escape is that of the `quote`.

@@ -107,7 +107,7 @@ pub struct ReportSchedule {
 
 impl ReportSchedule {
     pub fn new(reporter: Reporter) -> Self {
-        let now = Instant::now();
+        let now = tokio::time::Instant::now();
         Self {
             reporter,
             count_due: now + COUNT_INTERVAL,
@@ -125,7 +125,7 @@ impl LeaderTask for ReportSchedule {
     async fn step(&mut self) -> Result<()> {
         let reporter = &self.reporter;
         let users = reporter.replica.cluster.look(State::user_count);
-        let now = Instant::now();
+        let now = tokio::time::Instant::now();
         if now >= self.count_due {
             self.count_due = now + COUNT_INTERVAL;
             log_failure("count the sign-ins", reporter.count_sign_ins().await);

@@ -102,7 +102,7 @@ mod tests {
 
     #[test]
     fn the_zip_file_has_every_source_of_the_adapter() {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../adapters/adfs/src");
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../adapters/adfs/src");
         for entry in std::fs::read_dir(folder).expect("the folder") {
             let name = format!("src/{}", entry.expect("an entry").file_name().to_string_lossy());
             assert!(FILES.iter().any(|(listed, _)| *listed == name), "{name} is not listed");
