@@ -39,12 +39,14 @@ impl Clock {
     }
 
     /// The environment with which a dynamically linked program uses this clock.
-    pub fn environment(&self) -> [(&'static str, &Path); 4] {
+    pub fn environment(&self) -> [(&'static str, &Path); 5] {
         [
             ("LD_PRELOAD", &self.library),
             ("FAKETIME_TIMESTAMP_FILE", &self.file),
             ("FAKETIME_NO_CACHE", Path::new("1")),
             ("FAKETIME_DONT_FAKE_MONOTONIC", Path::new("1")),
+            // Otherwise timed waits on the monotonic clock end at once, and jemalloc's threads spin.
+            ("FAKETIME_FORCE_MONOTONIC_FIX", Path::new("0")),
         ]
     }
 

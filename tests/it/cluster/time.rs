@@ -29,6 +29,7 @@ pub(crate) fn set_clock<'c>(command: &'c mut Command, offset: &str) -> &'c mut C
         .env("LD_PRELOAD", FAKETIME)
         .env("FAKETIME", offset)
         .env("FAKETIME_DONT_FAKE_MONOTONIC", "1")
+        .env("FAKETIME_FORCE_MONOTONIC_FIX", "0")
 }
 
 #[test]
@@ -132,6 +133,7 @@ fn start_off(directories: [Directory; 3], offsets: [&str; 3]) -> [Node; 3] {
                     .env("FAKETIME_TIMESTAMP_FILE", file)
                     .env("FAKETIME_NO_CACHE", "1")
                     .env("FAKETIME_DONT_FAKE_MONOTONIC", "1")
+                    .env("FAKETIME_FORCE_MONOTONIC_FIX", "0")
             })
         })
     };
