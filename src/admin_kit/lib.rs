@@ -1,7 +1,7 @@
 //! What the domains of the administration share: the [`Caller`] of a request, the node's [`Replica`],
 //! and the finders, views and indexes that several of them read.
 //!
-//! Only those two types propose. This crate handles no operation, and knows no domain.
+//! This crate handles no operation, and knows no domain.
 
 #![expect(missing_docs, reason = "only the crates of `admin` use this one")]
 

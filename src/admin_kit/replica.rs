@@ -1,4 +1,4 @@
-//! Reads and proposes in the name of this node. [`Admin`](crate::Admin) and its components share it.
+//! Reads and proposes in the name of this node. Callers and background tasks share it.
 //!
 //! It knows nothing of a request: it checks no permission, signs no change, and shares no read with a
 //! page.

@@ -1,6 +1,6 @@
 //! Who may use whom, and who may name the replica or propose to it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
 use crate::files::{root, sources};
@@ -222,4 +222,27 @@ fn only_auth_and_admin_propose() {
         let may = may_propose(&name);
         assert!(!file.code().contains(".propose") || may, "{name} proposes");
     }
+}
+
+/// Every method of a type may touch all of its fields, so a type must not spread over its crate.
+#[test]
+fn no_type_of_the_server_has_methods_in_more_than_thirty_files() {
+    for (_, path, _) in CRATES.iter().filter(|(_, path, _)| path.starts_with("src/")) {
+        let mut files_by_type = BTreeMap::<String, usize>::new();
+        for file in sources(&[path]) {
+            let types: BTreeSet<_> = file.text.lines().filter_map(implemented_type).collect();
+            for name in types {
+                *files_by_type.entry(name.to_owned()).or_default() += 1;
+            }
+        }
+        for (name, files) in files_by_type {
+            assert!(files <= 30, "{name} has methods in {files} files of {path}: make a component");
+        }
+    }
+}
+
+fn implemented_type(line: &str) -> Option<&str> {
+    let head = line.strip_prefix("impl")?.strip_suffix(" {")?;
+    let target = head.rsplit_once(" for ").or_else(|| head.split_once(' '))?.1;
+    target.split('<').next()
 }

@@ -30,7 +30,7 @@ pub struct ActorContext {
     pub actor: Actor,
     pub from: SmolStr,
     pub browser: Browser,
-    /// A digest of the request and its idempotency key, until [`Admin::call`] has looked it up.
+    /// A digest of the request and its idempotency key, until [`Caller::call`] has looked it up.
     key: Option<RequestId>,
     /// From then on: what the ids of its changes follow from.
     request: Option<RequestId>,

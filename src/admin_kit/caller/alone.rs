@@ -1,6 +1,6 @@
 //! The logins of programs at a deputy that is alone.
 //!
-//! [`Admin::call`] chooses the side once, and the whole request stays there. The caller's key and its
+//! [`Caller::call`] chooses the side once, and the whole request stays there. The caller's key and its
 //! permissions are checked at the replica, which is never older than the fork.
 
 use watchword_auth::Logins;

@@ -1,6 +1,6 @@
 //! What administrators can do on the host of a witness: see how it is, and drain it.
 //!
-//! A witness has neither the state nor the keys, so it has no [`Admin`](crate::Admin).
+//! A witness has neither the state nor the keys, so it has no services.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
