@@ -1,6 +1,6 @@
 //! Accepts new nodes that have a join token: a gRPC service on the peer port.
 //!
-//! The transport has already checked the token. [`Admin::admit`] checks that the node holds the
+//! The transport has already checked the token. [`admit`] checks that the node holds the
 //! private key for the public key in its request.
 
 use tonic::{Request, Response, Status};

@@ -1,6 +1,6 @@
 //! Configuration as code: exports records as the requests that would add them, and applies such a document.
 //!
-//! Nothing here judges a value. A plan carries out the ordinary operations on a [draft](crate::draft), and
+//! Nothing here judges a value. A plan carries out the ordinary operations on a [draft](watchword_admin_kit::caller::draft), and
 //! compares each record before and after. Applying commits the draft in one transaction.
 
 mod binding;

@@ -175,7 +175,7 @@ impl UserIndex {
         move |line| answers.get(line.groups as usize) == Some(&true)
     }
 
-    /// All lines, by name. Some may not be [true](Self::is_true) any more.
+    /// All lines, by name. Some may not be true any more.
     pub fn lines(&self) -> &[IndexLine] {
         &self.written.lines
     }

@@ -60,7 +60,7 @@ impl SearchTerm {
         }
     }
 
-    /// Whether it is in the text of a user, which [`describe`] has written.
+    /// Whether it is in the text of a user, which `describe` has written.
     pub fn is_in(&self, text: &str) -> bool {
         let (names, phones) = text.split_once(PHONE).unwrap_or((text, ""));
         if self.digits.as_ref().is_some_and(|digits| phones.contains(digits.as_str())) {

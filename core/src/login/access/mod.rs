@@ -1,8 +1,8 @@
 //! Who may use a client, and with what: [`Situation::decide`] is the one function that says it.
 //!
 //! The node that handles a request calls it, to know what to ask for. `apply` checks the node's claim with
-//! the same parts. Each later use of a grant calls it with the grant's [evidence](self::evidence).
-//! Administrators call it for the [outlook](self::outlook) of a sign-in, and the [impact](self::impact) of a change.
+//! the same parts. Each later use of a grant calls it with the grant's [evidence].
+//! Administrators call it for the [outlook] of a sign-in, and the [impact] of a change.
 //! It looks at no password or passcode, and changes nothing.
 
 pub mod evidence;

@@ -1,6 +1,6 @@
 //! RADIUS gateways, for administrators: coverage, failover drills and Disconnect.
 //!
-//! [`watchword_auth::GatewayMonitor`] observes the gateways. The only background work here is the [`Disconnector`].
+//! [`watchword_auth::GatewayMonitor`] observes the gateways. The only background work here is the [`disconnect::Disconnector`].
 
 pub mod alert;
 pub mod connection;

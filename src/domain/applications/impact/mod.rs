@@ -1,6 +1,6 @@
 //! Previews a change of an application or a shared policy on the sign-ins of the last 30 days.
 //!
-//! A [`scan`] reduces the sign-ins to distinct [`cases`]. The [`report`] asks `core` what
+//! A [`scan`] reduces the sign-ins to distinct `cases`. The `report` asks `core` what
 //! the change does to each. Nothing here decides access, and nothing is proposed.
 
 mod cases;

@@ -1,6 +1,6 @@
 //! Fetches somebody who signs in before a run has brought them. Any node does this.
 //!
-//! [`watchword_auth`] decides when, and how often. A fetch only ever lets people come: leavers, and
+//! `watchword_auth` decides when, and how often. A fetch only ever lets people come: leavers, and
 //! members who leave a group, are for runs, which see them all.
 
 use std::sync::Arc;

@@ -6,7 +6,7 @@
 //!                      stopped
 //! ```
 //!
-//! A job is a list of rows, each with the [`step::Step`]s that it takes. Each step is an ordinary change in
+//! A job is a list of rows, each with the steps that it takes. Each step is an ordinary change in
 //! the name of the person who started the job, so `apply` checks their session and rights each time.
 //!
 //! The job itself is not replicated: a file may hold passwords, and is too long for the log. Its node keeps
