@@ -175,7 +175,7 @@ impl UserIndex {
         move |line| answers.get(line.groups as usize) == Some(&true)
     }
 
-    /// All lines, by name. Some may not be true any more.
+    /// All lines, by name. Some are outdated, because their users have changed since.
     pub fn lines(&self) -> &[IndexLine] {
         &self.written.lines
     }
