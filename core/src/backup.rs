@@ -26,6 +26,15 @@ pub struct BackupSchedule {
     pub since: Timestamp,
     /// Log index of that change.
     pub revision: u64,
+    /// Whether the passphrase is a generated recovery key that nobody has typed back yet.
+    pub is_key_unsaved: bool,
+}
+
+impl BackupSchedule {
+    /// How long a backup is kept, in milliseconds.
+    pub fn retention_ms(&self) -> u64 {
+        u64::from(self.every_hours) * u64::from(self.keep) * HOUR_MS
+    }
 }
 
 /// A backup that a node has written.
@@ -48,6 +57,10 @@ pub struct NodeBackups {
     pub written: Option<WrittenBackup>,
     /// When and why its latest try has failed. `None` if that has succeeded.
     pub failure: Option<(Timestamp, Arc<str>)>,
+    /// When a restore from its folder has last arrived at the state of a new backup.
+    pub proved: Option<Timestamp>,
+    /// Since when and why its journal is behind. `None` if it keeps up.
+    pub journal_failure: Option<(Timestamp, Arc<str>)>,
 }
 
 /// All that the state knows of scheduled backups.
@@ -55,6 +68,8 @@ pub struct NodeBackups {
 pub(crate) struct Backups {
     pub(crate) schedule: Option<BackupSchedule>,
     pub(crate) nodes: OrdMap<NodeId, NodeBackups>,
+    /// Whether an administrator has ever stopped them. Then they do not start by themselves.
+    pub(crate) was_stopped: bool,
 }
 
 impl Backups {
@@ -69,6 +84,13 @@ impl State {
     /// The schedule of backups, if there is one.
     pub fn backup_schedule(&self) -> Option<&BackupSchedule> {
         self.backups.schedule.as_ref()
+    }
+
+    /// Whether a node should propose [`StartBackups`](crate::command::StartBackups).
+    pub fn awaits_default_backups(&self) -> bool {
+        self.rules().backs_up_continuously
+            && self.backups.schedule.is_none()
+            && !self.backups.was_stopped
     }
 
     /// The latest scheduled backups of a node.

@@ -23,6 +23,7 @@ mod expiring;
 pub mod factor;
 pub mod fingerprint;
 pub mod format;
+pub mod gap;
 pub mod gateway;
 pub mod group;
 /// What the state knows of the record of all logins and events.
@@ -47,7 +48,7 @@ pub mod provider;
 /// Recordings for calls.
 pub mod recording;
 pub mod report;
-mod restore;
+pub mod restore;
 pub mod revert;
 /// Secrets that only ever appear sealed.
 pub mod sealed;

@@ -310,6 +310,12 @@ pub const TOKENS_MAX: usize = 256;
 pub const BACKUP_HOURS: RangeInclusive<u32> = 1..=168;
 /// Scheduled backups that a node keeps.
 pub const BACKUPS_KEPT: RangeInclusive<u32> = 1..=1_000;
+/// Hours between two backups, unless an administrator chooses.
+pub const BACKUP_HOURS_DEFAULT: u32 = 6;
+/// Backups that a node keeps by default: those of a week.
+pub const BACKUPS_KEPT_DEFAULT: u32 = 28;
+/// Shortest passphrase of a backup, in bytes.
+pub const PASSPHRASE_BYTES_MIN: usize = 8;
 /// How long a token may admit nodes, in milliseconds: a week.
 pub const TOKEN_MS_MAX: u64 = 7 * DAY_MS;
 /// Longest public key or certificate, in bytes of DER.

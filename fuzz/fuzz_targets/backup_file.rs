@@ -10,7 +10,7 @@ use std::sync::OnceLock;
 
 use libfuzzer_sys::fuzz_target;
 use sha2::{Digest, Sha256};
-use watchword_admin::backup_file::{Backup, BackupError, Part, read_by};
+use watchword_backup::backup_file::{Backup, BackupError, Part, read_by};
 use watchword_keys::PassphraseKey;
 
 /// A backup and its passphrase. A release wrote it, so every later version can open it.

@@ -52,6 +52,7 @@ pub struct Services {
     pub(crate) scim: Scim,
     pub(crate) syslog: Syslog,
     pub(crate) certificates: Certificates,
+    pub(crate) backups: Backups,
     pub(crate) declaration: DeclaredNode,
     pub(crate) public_port: Arc<PublicPort>,
     pub(crate) alert_gauges: AlertGauges,
@@ -80,6 +81,7 @@ impl Dispatcher {
                 deliveries.clone(),
                 setup.dns_hook.clone(),
             ),
+            backups: Backups::default(),
             declaration: setup.declaration.clone().into(),
             public_port: Arc::default(),
             alert_gauges: AlertGauges::default(),
@@ -149,7 +151,7 @@ provide! {
     Applications, Policies, ApiKeys, Gateways, Previews in previews, RequestLog in request_log,
     Directories, Sources in sources, Scim in scim,
     Logs, Reports,
-    Nodes, Backups, Providers, ClusterSettings, Certificates in certificates,
+    Nodes, Backups in backups, Providers, ClusterSettings, Certificates in certificates,
 }
 
 impl Provides<service::Overall> for Admin {

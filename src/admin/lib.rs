@@ -46,7 +46,7 @@ pub use watchword_domain_operations::cluster::keyring::with_keyring;
 pub use watchword_domain_operations::cluster::witness::WitnessAdmin;
 pub use watchword_domain_operations::https::HttpsServed;
 pub use watchword_domain_operations::setting::check_settings;
-pub use watchword_domain_operations::{backup, backup_file, cluster, saved_logs};
+pub use watchword_domain_operations::{backup, cluster, saved_logs};
 pub use watchword_domain_provisioning::sync::alert::restore_alerts;
 pub use watchword_domain_provisioning::sync::metrics;
 pub use watchword_domain_provisioning::sync::reader::{PeopleReader, PeopleStream};

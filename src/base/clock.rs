@@ -55,6 +55,12 @@ pub fn rfc3339(time: Timestamp) -> String {
     humantime::format_rfc3339_seconds(time).to_string()
 }
 
+/// The inverse of [`rfc3339`]. It also takes an offset from UTC, but no time without a zone.
+pub fn parse_rfc3339(text: &str) -> Option<Timestamp> {
+    let moment = chrono::DateTime::parse_from_rfc3339(text.trim()).ok()?;
+    u64::try_from(moment.timestamp_millis()).ok().map(Timestamp)
+}
+
 /// A duration for people, in its largest whole unit: `5 minutes`. That unit is used from two on.
 pub fn in_words(time: Duration) -> String {
     let seconds = time.as_secs();

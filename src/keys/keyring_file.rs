@@ -11,7 +11,7 @@ use super::data_key::{DataKey, DataKeys};
 use super::private_file::{read_private, replace_private};
 use super::sealing::KEY_BYTES;
 use super::wrapping::{WrappedBy, unwrap, wrap};
-use super::{KeyError, Keyring};
+use super::{KeyError, Keyring, RecoveryKey};
 use crate::config::KeySource;
 use watchword_base::random;
 
@@ -31,6 +31,13 @@ struct Content {
     wrapped_by: WrappedBy,
     /// All keys as one, so that it can never hold a part of them.
     wrapped_data_keys: String,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct WrappedRecoveryKey {
+    wrapped_by: WrappedBy,
+    wrapped: String,
 }
 
 impl KeyringFile {
@@ -138,6 +145,34 @@ impl Keyring {
             Err(error) => return Err(error),
         };
         Ok(Self::new(keys, KeyringFile { path, source: source.clone() }))
+    }
+
+    /// `key` wrapped like the data keys, for a backup folder. `None` if a passphrase wraps those: whoever
+    /// reads the folder could guess it.
+    ///
+    /// # Errors
+    /// When the wrapping key cannot be used.
+    pub fn wrap_recovery_key(&self, key: &RecoveryKey) -> Result<Option<Vec<u8>>, KeyError> {
+        let source = self.source();
+        if matches!(source, KeySource::Passphrase(_)) {
+            return Ok(None);
+        }
+        let (wrapped_by, wrapped) = wrap(&source, key.as_bytes())?;
+        let content = WrappedRecoveryKey { wrapped_by, wrapped: BASE64.encode(&wrapped) };
+        serde_json::to_vec(&content).map(Some).map_err(|_| KeyError::Seal)
+    }
+
+    /// The recovery key in what [`Keyring::wrap_recovery_key`] has made, if `source` opens it.
+    pub fn unwrap_recovery_key(source: &KeySource, file: &[u8]) -> Option<RecoveryKey> {
+        let content: WrappedRecoveryKey = serde_json::from_slice(file).ok()?;
+        let wrapped = BASE64.decode(content.wrapped.as_bytes()).ok()?;
+        let key = unwrap(source, &content.wrapped_by, &wrapped).ok()?;
+        Some(RecoveryKey::from_passphrase(&key))
+    }
+
+    /// What wraps the data keys.
+    pub fn source(&self) -> KeySource {
+        self.file.lock().unwrap_or_else(PoisonError::into_inner).source.clone()
     }
 
     /// Tries whether `source` can wrap a data key, without keeping anything.

@@ -17,6 +17,7 @@ mod pkcs11;
 pub mod pki;
 mod private_file;
 pub mod proof_of_possession;
+mod recovery_key;
 mod request_key;
 mod sealing;
 mod secret_file;
@@ -45,6 +46,7 @@ use keyring_file::KeyringFile;
 pub use passphrase::PassphraseKey;
 pub use pkcs11::Pkcs11Error;
 pub use private_file::{create_private, is_private, read_private, remove_private, replace_private};
+pub use recovery_key::RecoveryKey;
 pub use request_key::RequestKey;
 pub use secret_file::SecretFile;
 

@@ -13,7 +13,6 @@ use watchword_admin::cluster::member::name_founder;
 use watchword_admin::cluster::upgrade::enable_newest;
 use watchword_api::{self as api, NewToken, OwnerLinkView, TokenSpec};
 use watchword_cluster::{Cluster, SavedSegment, node_name};
-use watchword_core::Refusal;
 use watchword_core::State;
 use watchword_core::command::Found;
 use watchword_core::id::ClusterId;
@@ -23,10 +22,10 @@ use super::recover::still_running;
 use super::{Naming, NodeError, key_source, open_keys, options, prepare_data_dir};
 use crate::config::Config;
 use crate::setup_stage::{SetupCommand, Stage, StageError};
-use watchword_admin::backup_file::Backup;
 use watchword_admin::saved_logs::SavedLogs;
 use watchword_admin::{Admin, AdminError};
 use watchword_auth::{Backends, Logins};
+use watchword_backup::backup_file::Backup;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_base::host;
@@ -184,23 +183,37 @@ pub async fn restore(
         );
         Vec::new()
     });
-    let mut state = state.restored(clock::now(), &found);
-    let (name, site) = (naming.name.as_deref(), naming.site.as_deref());
-    match state.name_founder(name, &host::name(), site) {
-        // That is no reason to hold up a restore.
-        Err(Refusal::FeatureDisabled(_)) => tracing::warn!(
-            "the backup is too old for node names and sites, so --name and --site have no effect; \
-             start the node, then run: watchword members edit"
-        ),
-        named => named.map_err(AdminError::from)?,
+    let gap = watchword_core::gap::Gap {
+        cause: watchword_core::gap::GapCause::Restore,
+        last_known: state.time(),
+        stopped_at: None,
+        noticed: clock::now(),
+        doubts: Vec::new(),
+        source: "backup".into(),
+    };
+    let mut state = state;
+    let mut logs = logs.map(|it| it.saved.restore(it.first, &mut state, &keys)).transpose()?;
+    if logs.is_none() {
+        state.keep_history_from(u64::MAX);
     }
+    let restoration = watchword_core::restore::Restoration {
+        gap,
+        restored_to: header.created.as_str().into(),
+        node: FOUNDER,
+        address: found.address,
+        public_key: found.public_key,
+        authority: Some(found.authority),
+        epoch_seen: 0,
+    };
+    let mut state = state.restored(header.index, &restoration);
+    let (name, site) = (naming.name.as_deref(), naming.site.as_deref());
+    state.name_restored_node(FOUNDER, name, &host::name(), site).map_err(AdminError::from)?;
     let (address, node) = (config.peers.advertised(), identity.node);
-    let segments =
-        logs.map(|RestoredLogs { saved, first }| saved.restore(first, &mut state, &keys));
-    let saved = segments.transpose()?.into_iter().flatten();
-    let last = state
-        .record_restore(&header.created)
-        .map(|record| Ok(SavedSegment { first: record.number, records: vec![record.bytes] }));
+    let saved = logs.take().into_iter().flatten();
+    let records = state.take_records();
+    let first = records.first().map(|record| record.number);
+    let records = records.into_iter().map(|record| record.bytes).collect();
+    let last = first.map(|first| Ok(SavedSegment { first, records }));
     let mut segments = saved.chain(last);
     let data_dir = &config.data_dir;
     watchword_cluster::create_from(data_dir, node, address, header.index, &state, &mut segments)

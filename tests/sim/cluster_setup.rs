@@ -19,8 +19,10 @@ use watchword_base::clock;
 use watchword_cluster::create_in_memory_from;
 use watchword_core::command::{AdmitNode, CreateToken, EditNode, EnableFeature, Found, NodeChange};
 use watchword_core::format::FEATURE_LEVEL;
+use watchword_core::gap::{Gap, GapCause};
 use watchword_core::id::TokenId;
 use watchword_core::node::{Authority as Replicated, FOUNDER, NodeId, VotePolicy};
+use watchword_core::restore::Restoration;
 use watchword_core::{Applied, State};
 use watchword_keys::certificate::provider;
 use watchword_keys::config::KeySource;
@@ -122,7 +124,28 @@ impl ClusterSetup {
     pub async fn restore(&self, host: &Host, backup: Backup) -> anyhow::Result<()> {
         let identity = self.identity(FOUNDER, &backup.data_keys)?;
         let found = self.founding(&identity.keyring()?, host.address())?;
-        let state = State::decode(&backup.state)?.restored(clock::now(), &found);
+        let mut saved = State::decode(&backup.state)?;
+        let gap = Gap {
+            cause: GapCause::Restore,
+            last_known: saved.time(),
+            stopped_at: Some(clock::now()),
+            noticed: clock::now(),
+            doubts: Vec::new(),
+            source: "backup".into(),
+        };
+        let restoration = Restoration {
+            restored_to: clock::rfc3339(saved.time()).into(),
+            gap,
+            node: FOUNDER,
+            address: found.address,
+            public_key: found.public_key,
+            authority: Some(found.authority),
+            epoch_seen: 0,
+        };
+        saved.keep_history_from(u64::MAX);
+        let mut state = saved.restored(backup.index, &restoration);
+        state.take_records();
+        state.keep_history_from(u64::MAX);
         let disk = host.disk.borrow().clone();
         create_in_memory_from(&disk, FOUNDER, host.address(), backup.index, &state).await?;
         host.identity.replace(Some(Rc::new(identity)));

@@ -65,6 +65,8 @@ mod cluster {
     pub(super) mod advance_measured_time;
     pub(super) mod change_settings;
     pub(super) mod checkpoint;
+    pub(super) mod close_gap;
+    pub(super) mod confirm_recovery_key;
     pub(super) mod correct_time;
     pub(super) mod create_token;
     pub(super) mod edit_node;
@@ -75,6 +77,7 @@ mod cluster {
     pub(super) mod note_download;
     pub(super) mod note_fingerprints;
     pub(super) mod note_forwarded;
+    pub(super) mod note_journal;
     pub(super) mod record_incidents;
     pub(super) mod recover;
     pub(super) mod remove_node;
@@ -84,6 +87,7 @@ mod cluster {
     pub(super) mod schedule_backups;
     pub(super) mod settle_audit_notices;
     pub(super) mod sign_history;
+    pub(super) mod start_backups;
     pub(super) mod stop_backups;
     pub(super) mod use_key;
 }
@@ -400,6 +404,7 @@ commands! {
         client::remove_client::RemoveClient => Traced,
         client::remove_dictionary::RemoveDictionary => Manual(Recreate),
         cluster::change_settings::ChangeSettings => Traced,
+        cluster::confirm_recovery_key::ConfirmRecoveryKey => NoEffect,
         cluster::correct_time::CorrectTime => NoEffect,
         cluster::create_token::CreateToken => Manual(CheckNodes),
         cluster::edit_node::EditNode => Manual(CheckNodes),
@@ -514,16 +519,19 @@ commands! {
         cluster::admit_node::AdmitNode,
         cluster::advance_measured_time::AdvanceMeasuredTime,
         cluster::checkpoint::Checkpoint,
+        cluster::close_gap::CloseGap,
         cluster::found::Found,
         cluster::note_alerts::NoteAlerts,
         cluster::note_backup::NoteBackup,
         cluster::note_fingerprints::NoteFingerprints,
         cluster::note_forwarded::NoteForwarded,
+        cluster::note_journal::NoteJournal,
         cluster::record_incidents::RecordIncidents,
         cluster::recover::Recover,
         cluster::reseal::Reseal,
         cluster::settle_audit_notices::SettleAuditNotices,
         cluster::sign_history::SignHistory,
+        cluster::start_backups::StartBackups,
         device::activate_app::ActivateApp,
         device::give_app_key::GiveAppKey,
         device::note_passkey_synced::NotePasskeySynced,

@@ -42,6 +42,15 @@ impl State {
         raise
     }
 
+    /// What brings this state to the newest level, for a node that has lost all its peers.
+    pub fn raise_to_newest(&self) -> Raise {
+        let mut raise = self.raise();
+        if self.format() < Format::NEWEST {
+            raise.commands.push(EnableFeature { level: Format::NEWEST.level() }.into());
+        }
+        raise
+    }
+
     /// The first release told names apart that directories take for one. One of these users keeps the name.
     fn rename_namesakes(&self, raise: &mut Raise) {
         if self.rules().has_full_names {

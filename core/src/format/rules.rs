@@ -242,6 +242,10 @@ rules! {
         /// It keeps reminders, and frees no sign-in or challenge that was used before the clock jumped.
         corrects_all_times,
 
+        // Backups.
+        /// Backups are on by default, hold the exact state, and have a journal.
+        backs_up_continuously,
+
         // Upgrades.
         /// The owners get the notices of sensitive changes until somebody names recipients.
         notifies_owners,

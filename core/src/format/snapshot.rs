@@ -148,6 +148,7 @@ parts! { |state, side|
     6.. in state.restrictions => former_names where [text];
     6.. in state.restrictions => former_ends where [times: "administrators choose the dates"];
     6.. => unconfirmed;
+    6.. in state.backups => was_stopped;
 
     // The fields that no row above stores as a whole.
     in_parts: receipts, sources, backups, leases, application_names, groups, transactions, gateways,

@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use crate::access::key_owner::KeyOwner;
+use crate::backup::{BackupSchedule, Backups, NodeBackups};
 use crate::campaign::outreach::NewCode;
 use crate::client::{LdapClient, SamlClient};
 use crate::command::{
@@ -14,9 +15,13 @@ use crate::command::{
     FingerprintedSecret, NoteFingerprints, NoteKeyOwners, Refusal, RequestInvitation, TakeOverKey,
     Transaction, UseKey, UserChange,
 };
+use crate::command::{
+    CloseGap, ConfirmRecoveryKey, NoteBackup, NoteJournal, ScheduleBackups, StartBackups,
+};
 use crate::data_key::Secret;
 use crate::fingerprint::{FormerToken, SecretFingerprint};
 use crate::format::layout::{additions, layouts};
+use crate::gap::{Gap, GapCause};
 use crate::gateway::{AccountingEvent, GatewaySession};
 use crate::id::{AccessId, DeviceId, GroupId, ObjectId, SourceId, UserId};
 use crate::node::NodeId;
@@ -44,6 +49,10 @@ additions! { V6:
         341 => EndOtherSessions(EndOtherSessions),
         380 => TakeOverKey(TakeOverKey),
         381 => NoteKeyOwners(NoteKeyOwners),
+        400 => StartBackups(StartBackups),
+        401 => NoteJournal(NoteJournal),
+        402 => ConfirmRecoveryKey(ConfirmRecoveryKey),
+        403 => CloseGap(CloseGap),
     }
 
     enum Presence {
@@ -116,6 +125,23 @@ additions! { V6:
 
     struct GatewaySession {
         predates_restart: bool,
+    }
+
+    struct BackupSchedule {
+        is_key_unsaved: bool,
+    }
+
+    struct ScheduleBackups {
+        is_generated: bool,
+    }
+
+    struct NodeBackups {
+        proved: Option<Timestamp> where [times: Backups::restart],
+        journal_failure: Option<(Timestamp, Arc<str>)> where [times: Backups::restart, text],
+    }
+
+    struct NoteBackup {
+        is_proved: bool,
     }
 
     enum AccountingEvent {
@@ -213,6 +239,39 @@ layouts! { V6:
     struct EndOtherSessions {
         user: UserId,
         session: AccessId,
+    }
+
+    struct StartBackups {
+        recovery_key: Sealed where [secrets: Secret::BackupPassphrase],
+    }
+
+    struct NoteJournal {
+        node: NodeId,
+        failure: Option<Arc<str>> where [text],
+    }
+
+    struct ConfirmRecoveryKey {
+        revision: u64,
+    }
+
+    struct CloseGap {
+        node: NodeId,
+        gap: Gap where [times: "the state does not keep it", text],
+    }
+
+    struct Gap {
+        cause: GapCause,
+        last_known: Timestamp where [times: "the state does not keep it"],
+        stopped_at: Option<Timestamp> where [times: "the state does not keep it"],
+        noticed: Timestamp where [times: "the state does not keep it"],
+        doubts: Vec<Arc<str>> where [text],
+        source: Arc<str> where [text],
+    }
+
+    enum GapCause {
+        0 => Restore,
+        1 => Recovery,
+        2 => CopiedDirectory,
     }
 
     enum KeyOwner {

@@ -14,7 +14,7 @@ pub mod notice;
 pub mod proof;
 pub mod record;
 pub mod retention;
-mod saved;
+pub mod saved;
 pub mod secret;
 pub mod thinning;
 pub mod tombstone;
@@ -243,12 +243,6 @@ impl History {
         {
             self.segments.insert(first, Segment { measured_until: until, ..segment });
         }
-    }
-
-    /// The same history, which goes on in a new archive. Nobody has the records so far.
-    pub(crate) fn begun_anew(&self) -> Self {
-        let (segments, erased, unarchived) = Default::default();
-        Self { segments, erased, unarchived, ..self.clone() }
     }
 
     fn last_segment(&self) -> Option<(u64, Segment)> {

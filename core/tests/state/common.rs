@@ -20,6 +20,7 @@ use watchword_core::directory::{
 };
 use watchword_core::factor::Algorithm;
 use watchword_core::format::FEATURE_LEVEL;
+use watchword_core::gap::{Gap, GapCause};
 use watchword_core::id::{
     AccessId, ChallengeId, ClientId, ClusterId, DeviceId, DirectoryId, ProviderId, RequestId,
     TokenId, UserId,
@@ -29,6 +30,7 @@ use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::login::challenge::held_reply::HeldReply;
 use watchword_core::node::Authority;
 use watchword_core::provider::{Gateway, ProviderFields};
+use watchword_core::restore::Restoration;
 use watchword_core::sealed::{KeyId, Sealed};
 use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::user::Profile;
@@ -417,6 +419,33 @@ pub(crate) fn found() -> Command {
         public_key: public_key(1),
     }
     .into()
+}
+
+/// `state` after a restore at `now`, with a gap that is short if `stopped_at` is given and near its time.
+pub(crate) fn restored_after(state: State, now: u64, stopped_at: Option<Timestamp>) -> State {
+    let gap = Gap {
+        cause: GapCause::Restore,
+        last_known: state.time(),
+        stopped_at,
+        noticed: Timestamp(now),
+        doubts: Vec::new(),
+        source: "backups".into(),
+    };
+    let restoration = Restoration {
+        gap,
+        restored_to: "2026-01-01T00:00:00Z".into(),
+        node: 101,
+        address: "node101.example.org:7400".into(),
+        public_key: public_key(101),
+        authority: None,
+        epoch_seen: 0,
+    };
+    state.restored(0, &restoration)
+}
+
+/// `state` after a restore at `now`, right after the cluster has stopped.
+pub(crate) fn restored_now(state: State, now: u64) -> State {
+    restored_after(state, now, Some(Timestamp(now)))
 }
 
 pub(crate) fn create_token(token: u8, uses: u32) -> Command {

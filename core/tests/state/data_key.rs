@@ -260,14 +260,11 @@ fn a_reseal_is_bounded() {
 #[test]
 fn a_restored_state_goes_on_with_the_replacement() {
     let replica = rotating();
-    let Command::Found(mut founding) = found() else { panic!("a founding") };
-    founding.authority.key = sealed_under(2);
-    let now = watchword_core::time::Timestamp(replica.now);
     let state = State::decode(&replica.state.encode().expect("encodes")).expect("decodes");
-    let restored = state.restored(now, &founding);
+    let restored = restored_now(state, replica.now);
     assert_eq!(restored.data_keys(), replica.state.data_keys());
     let mut restored = Replica { state: restored, log: replica.log, now: replica.now };
-    refuses(&mut restored, RetireKeys { generation: 1 }.into(), Refusal::SealedOtherwise(4));
+    refuses(&mut restored, RetireKeys { generation: 1 }.into(), Refusal::SealedOtherwise(5));
     restored.apply(reseal(&all(), 1, 2));
     assert_eq!(restored.apply(RetireKeys { generation: 1 }.into()), Applied::Done);
 }

@@ -2,15 +2,12 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-pub use watchword_core::limits::{BACKUP_HOURS, BACKUPS_KEPT};
+pub use watchword_core::limits::{BACKUP_HOURS, BACKUPS_KEPT, PASSPHRASE_BYTES_MIN};
 use watchword_core::node::NodeId;
 use zeroize::Zeroizing;
 
 use crate::operation::operations;
 use crate::wire::{Json, NoContent};
-
-/// Shortest passphrase of a backup, in bytes.
-pub const PASSPHRASE_BYTES_MIN: usize = 8;
 
 operations! {
     tag: "Nodes";

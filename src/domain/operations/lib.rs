@@ -3,7 +3,6 @@
 #![expect(missing_docs, reason = "only the crates of `admin` use this one")]
 
 pub mod backup;
-pub mod backup_file;
 pub mod cluster;
 pub mod https;
 pub mod provider;
@@ -18,7 +17,10 @@ pub use https::Certificates;
 pub struct Nodes;
 
 /// Backups and saved logs.
-pub struct Backups;
+#[derive(Default)]
+pub struct Backups {
+    pub monitor: watchword_backup::BackupMonitor,
+}
 
 /// Providers of SMS, calls and email, and the recordings for calls.
 pub struct Providers;

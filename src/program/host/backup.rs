@@ -5,9 +5,9 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use watchword_admin::backup_file::{self, Backup, BackupError};
 use watchword_admin::restore_alerts;
 use watchword_api::{AlertCode, BackupSpec, ShowStatus, TakeBackup};
+use watchword_backup::backup_file::{self, Backup, BackupError};
 use watchword_base::clock::{self, rfc3339};
 use watchword_cli::client::connection::Connection;
 use watchword_cli::terminal::output::{

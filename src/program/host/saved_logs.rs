@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-use watchword_admin::backup_file::Backup;
 use watchword_admin::saved_logs::{LogEntries, LogFilter, LogFolder, LogReport, SavedLogs};
 use watchword_api::DownloadLogSegment;
+use watchword_backup::backup_file::Backup;
 use watchword_base::error_chain::chain;
 use watchword_cli::client::connection::Connection;
 use watchword_cli::command::monitoring::{attempts, audit};

@@ -170,7 +170,7 @@ fn typed_passphrase_opens_a_backup_whose_file_had_a_byte_order_mark() {
     let path = |name: &str| node.directory().path(name).to_str().expect("UTF-8").to_owned();
     node.cli(&["backup", &path("new"), "--passphrase-file", saved]).done();
     let bytes = std::fs::read(path("new")).expect("a backup");
-    assert!(watchword_admin::backup_file::read(&bytes, passphrase.as_bytes()).is_ok());
+    assert!(watchword_backup::backup_file::read(&bytes, passphrase.as_bytes()).is_ok());
 
     // Standard input loses only its first mark, so this backup has the passphrase that 1.0 read
     // from that file.

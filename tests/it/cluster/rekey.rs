@@ -10,7 +10,7 @@ use std::thread;
 use std::time::Instant;
 
 use serde_json::Value;
-use watchword_admin::backup_file::{self, Backup};
+use watchword_backup::backup_file::{self, Backup};
 use watchword_core::State;
 use watchword_core::data_key::Secret;
 use watchword_core::sealed::KeyId;

@@ -19,11 +19,13 @@ pub struct NoteBackup {
     pub file: Option<(Arc<str>, u64)>,
     /// What has failed.
     pub failure: Option<Arc<str>>,
+    /// Whether a restore has proved that file.
+    pub is_proved: bool,
 }
 
 impl Apply for NoteBackup {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
-        let Self { node, revision, ref file, ref failure } = *self;
+        let Self { node, revision, ref file, ref failure, is_proved } = *self;
         // The schedule may have ended while the node wrote.
         if state.backup_due(node).is_none() {
             return Ok(());
@@ -31,6 +33,9 @@ impl Apply for NoteBackup {
         let mut backups = state.backups_of(node).cloned().unwrap_or_default();
         if let Some((file, bytes)) = file.clone() {
             backups.written = Some(WrittenBackup { time: at.now, revision, file, bytes });
+        }
+        if is_proved {
+            backups.proved = Some(at.now);
         }
         backups.failure = failure.clone().map(|why| (at.now, why));
         state.backups.nodes.insert(node, backups);

@@ -18,6 +18,8 @@ pub struct ScheduleBackups {
     pub keep: u32,
     /// The passphrase. `None`: that of the present schedule stays.
     pub passphrase: Option<Sealed>,
+    /// Whether that passphrase is a generated recovery key.
+    pub is_generated: bool,
 }
 
 impl ScheduleBackups {
@@ -47,9 +49,13 @@ impl ScheduleBackups {
 
 impl Apply for ScheduleBackups {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
-        let Self { every_hours, keep, ref passphrase } = *self;
+        let Self { every_hours, keep, ref passphrase, is_generated } = *self;
         let invalid = |reason: &str| Refusal::ScheduleInvalid(reason.into());
         self.check_fields().map_err(|violation| invalid(&violation.reason))?;
+        let is_key_unsaved = match passphrase {
+            Some(_) => is_generated,
+            None => state.backup_schedule().is_some_and(|schedule| schedule.is_key_unsaved),
+        };
         let held = state.backup_schedule().map(|schedule| &schedule.passphrase);
         let passphrase = passphrase.as_ref().or(held).cloned();
         let passphrase =
@@ -59,7 +65,7 @@ impl Apply for ScheduleBackups {
         }
         let (since, revision) = (at.now, at.index);
         state.backups.schedule =
-            Some(BackupSchedule { every_hours, keep, passphrase, since, revision });
+            Some(BackupSchedule { every_hours, keep, passphrase, since, revision, is_key_unsaved });
         Ok(())
     }
 

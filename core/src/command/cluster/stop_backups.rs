@@ -21,7 +21,8 @@ impl Apply for StopBackups {
         if state.backup_schedule().is_none() {
             return Err(Refusal::ScheduleInvalid("no backups are scheduled".into()));
         }
-        state.backups = Backups::default();
+        let was_stopped = state.rules().backs_up_continuously;
+        state.backups = Backups { was_stopped, ..Backups::default() };
         Ok(())
     }
 }

@@ -202,8 +202,7 @@ fn a_restored_cluster_keeps_the_keys_and_ends_the_access_of_people() {
         replaces: None,
     };
     assert_eq!(replica.apply(Command::OpenSession(session)), Applied::Done);
-    let Command::Found(founding) = found() else { panic!("a founding") };
-    let restored = replica.state.restored(Timestamp(replica.now), &founding);
+    let restored = restored_now(replica.state, replica.now);
     let left: Vec<_> = restored.accesses().iter().map(|(id, _)| id).collect();
     assert_eq!(left, [access_id(42)], "she may have signed out since the backup");
     assert_eq!(restored.accesses().sessions_of(user_id(1)).count(), 0);

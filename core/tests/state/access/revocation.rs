@@ -312,8 +312,7 @@ fn a_disabled_user_can_be_invited_in_advance() {
 fn nothing_temporary_outlives_a_restore_or_the_loss_of_a_majority() {
     let (mut replica, _) = with_all_ways_in();
     replica.change(&root(), create_token(1, 1));
-    let Command::Found(founding) = found() else { panic!("a founding") };
-    let restored = replica.state.clone().restored(Timestamp(replica.now), &founding);
+    let restored = restored_now(replica.state.clone(), replica.now);
     assert_eq!(replica.apply(Recover { node: 1 }.into()), Applied::Done);
     for state in [&restored, &replica.state] {
         assert_eq!((ways_in(state), state.nodes().tokens().count()), ([false; 4], 0));

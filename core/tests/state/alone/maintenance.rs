@@ -14,8 +14,7 @@ fn recover(cluster: &mut Replica, node: NodeId) {
 
 /// A new cluster from `backup`, at `now`.
 pub(super) fn restored(backup: &Replica, now: u64) -> Replica {
-    let Command::Found(founding) = found() else { panic!("a founding") };
-    let state = reloaded(backup).state.restored(Timestamp(now), &founding);
+    let state = restored_now(reloaded(backup).state, now);
     Replica { state, now, log: backup.log.clone() }
 }
 

@@ -278,8 +278,7 @@ fn a_recent_approval_ends_with_its_device_a_block_a_new_address_and_a_restore() 
     assert_eq!(binds(&mut replica, WIKI, 2), Start::Asks);
 
     let mut replica = approved();
-    let Command::Found(founding) = found() else { panic!("a founding") };
-    replica.state = replica.state.clone().restored(Timestamp(replica.now), &founding);
+    replica.state = restored_now(replica.state.clone(), replica.now);
     assert_eq!(binds(&mut replica, WIKI, 2), Start::Asks);
 }
 

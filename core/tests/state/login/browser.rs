@@ -220,8 +220,7 @@ fn a_remembered_browser_outlives_a_rename_and_a_snapshot_but_no_lost_entries_or_
     assert!(counts(&copy));
     let until = copy.remembered_browsers().iter().next().map(|browser| browser.until);
     assert_eq!(until, Some(Timestamp(START + 30 * DAY)), "a longer time is for new ones");
-    let Command::Found(founding) = found() else { panic!("a founding") };
-    assert!(!counts(&copy.restored(Timestamp(replica.now), &founding)));
+    assert!(!counts(&restored_now(copy, replica.now)));
     assert_eq!(replica.apply(Recover { node: 1 }.into()), Applied::Done);
     assert!(!counts(&replica.state));
 

@@ -604,8 +604,7 @@ fn no_time_step_of_before_a_restore_is_accepted_after_it() {
         let state = State::decode(&replica.state.encode().expect("encodes")).expect("decodes");
         let used = replica.step() + ahead + 1;
         assert_eq!(replica.verdict(conclude(1, passcode(2, used))), BY_TOTP);
-        let Command::Found(founding) = found() else { panic!("a founding") };
-        let restored = state.restored(Timestamp(replica.now), &founding);
+        let restored = restored_now(state, replica.now);
         let mut restored = Replica { state: restored, log: replica.log, now: replica.now };
         let again = restored.verdict(conclude(2, passcode(2, used)));
         assert_eq!(again, refused(Reason::PasscodeUsed), "{ahead} ahead");

@@ -154,8 +154,7 @@ fn the_former_name_of_a_moved_user_stays_closed_to_the_old_server() {
 #[test]
 fn the_old_server_ends_at_its_date_and_with_a_restore_or_a_recovery() {
     let mut replica = moving();
-    let Command::Found(founding) = found() else { panic!("a founding") };
-    let state = replica.state.clone().restored(Timestamp(replica.now), &founding);
+    let state = restored_now(replica.state.clone(), replica.now);
     let mut restored = Replica { state, ..replica.clone() };
     let mut recovered = replica.clone();
     done(&mut recovered, Recover { node: 1 });

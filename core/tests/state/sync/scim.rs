@@ -180,8 +180,7 @@ fn only_an_administrator_ends_the_doubt_about_restored_scim_users() {
     send(&mut replica, user(1, "ann", Presence::Active));
     let saved = replica.state.time();
     replica.now += DAY_MS;
-    let Command::Found(founding) = found() else { panic!("a founding") };
-    replica.state = replica.state.clone().restored(Timestamp(replica.now), &founding);
+    replica.state = restored_now(replica.state.clone(), replica.now);
     let doubts = |replica: &Replica| {
         [CLOUD, CORP].map(|id| replica.state.source_status(id).expect("a source").restored_from)
     };

@@ -233,8 +233,7 @@ fn tokens_follow_the_groups_of_their_user_but_not_the_name() {
 #[test]
 fn no_token_outlives_lost_entries_or_was_dated_by_a_wrong_clock() {
     let mut replica = entered();
-    let Command::Found(founding) = found() else { panic!("a founding") };
-    let restored = replica.state.clone().restored(Timestamp(replica.now), &founding);
+    let restored = restored_now(replica.state.clone(), replica.now);
     assert_eq!(valid(&restored), [false, false]);
     assert_eq!(restored.web_sessions(user_id(1), restored.time()).count(), 0);
     assert_eq!(replica.apply(Recover { node: 1 }.into()), Applied::Done);

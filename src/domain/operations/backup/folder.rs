@@ -11,8 +11,8 @@ use std::path::{Path, PathBuf};
 use watchword_core::node::NodeId;
 use watchword_keys::{KeyError, create_private};
 
-use crate::backup_file::{self, BackupError, Header};
 use crate::cluster::status::DISK_BYTES_MIN;
+use watchword_backup::backup_file::{self, BackupError, Header};
 
 /// The folder of one node.
 pub(super) struct BackupFolder {

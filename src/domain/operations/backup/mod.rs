@@ -16,8 +16,8 @@ use watchword_core::state::State;
 use zeroize::Zeroizing;
 
 use crate::Backups;
-use crate::backup_file::{self, BackupError, Origin};
 use crate::saved_logs::segment::export_segment;
+use watchword_backup::backup_file::{self, BackupError, Origin};
 
 /// A backup of everything that was committed before this call. Logins go on meanwhile.
 #[compiled_here]
@@ -86,15 +86,14 @@ async fn back_up(caller: &Caller, state: State, passphrase: Zeroizing<Vec<u8>>) 
         let (keys, state) = (keys.export(state.data_keys())?, state.for_backup());
         backup_file::write(origin, &passphrase, &keys, &state)
     });
-    Ok(writing.await.map_err(|_| AdminError::UnexpectedResult)??)
+    writing.await.map_err(|_| AdminError::UnexpectedResult)?.map_err(refused)
 }
 
-impl From<BackupError> for AdminError {
-    fn from(error: BackupError) -> Self {
-        match error {
-            BackupError::Key(error) => Self::Key(error),
-            BackupError::Random(error) => Self::Random(error),
-            error => Self::invalid(error.to_string()),
-        }
+/// Words what is wrong with a backup for the API.
+fn refused(error: BackupError) -> AdminError {
+    match error {
+        BackupError::Key(error) => AdminError::Key(error),
+        BackupError::Random(error) => AdminError::Random(error),
+        error => AdminError::invalid(error.to_string()),
     }
 }

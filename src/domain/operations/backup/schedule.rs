@@ -1,7 +1,7 @@
 //! The operations on the schedule of backups, and its alerts and gauges. All follow from the state,
 //! so any node can say that another one has missed a backup.
 
-use watchword_admin_kit::{AdminError, Caller, Handler, Result};
+use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{
     self as api, AlertCode, AlertView, BackupScheduleView, BackupsView, NodeBackupView,
     PASSPHRASE_BYTES_MIN,
@@ -14,7 +14,7 @@ use watchword_core::time::Timestamp;
 use watchword_keys::Owner;
 
 use crate::Backups;
-use crate::backup_file::BackupError;
+use watchword_backup::backup_file::BackupError;
 
 /// How long after its time a backup is overdue, in milliseconds. A restart takes less.
 const GRACE_MS: u64 = 60 * 60 * 1000;
@@ -37,7 +37,7 @@ impl Handler<api::ScheduleBackups> for Backups {
     async fn handle(&self, caller: &Caller, op: api::ScheduleBackups) -> Result<()> {
         let api::BackupScheduleSpec { every_hours, keep, passphrase } = op.body;
         if passphrase.as_ref().is_some_and(|it| it.len() < PASSPHRASE_BYTES_MIN) {
-            return Err(AdminError::from(BackupError::PassphraseShort).in_field("passphrase"));
+            return Err(super::refused(BackupError::PassphraseShort).in_field("passphrase"));
         }
         let state = caller.state_for(api::ScheduleBackups::NEEDS).await?;
         // A new schedule begins with a backup, which pushes out the oldest one.
@@ -49,11 +49,19 @@ impl Handler<api::ScheduleBackups> for Backups {
                 held.is_ok_and(|held| held.as_slice() == new.as_bytes())
             })
         {
-            return caller
-                .check(&state, &ScheduleBackups { every_hours, keep, passphrase: None }.into());
+            return caller.check(
+                &state,
+                &ScheduleBackups { every_hours, keep, passphrase: None, is_generated: false }
+                    .into(),
+            );
         }
         let sealed = passphrase.map(|it| caller.keys.seal(Owner::BackupPassphrase, it.as_bytes()));
-        let schedule = ScheduleBackups { every_hours, keep, passphrase: sealed.transpose()? };
+        let schedule = ScheduleBackups {
+            every_hours,
+            keep,
+            passphrase: sealed.transpose()?,
+            is_generated: false,
+        };
         schedule.check_fields()?;
         caller.propose(schedule.into()).await
     }

@@ -89,7 +89,10 @@ async fn write_backup(caller: &Caller, folder: &Path, hook: Option<&Hook>) -> Re
         tracing::error!(error, "a scheduled backup has failed");
     }
     let (revision, failure) = (schedule.revision, failure.map(Into::into));
-    caller.replica.propose_alone(NoteBackup { node, revision, file, failure }.into()).await
+    caller
+        .replica
+        .propose_alone(NoteBackup { node, revision, file, failure, is_proved: false }.into())
+        .await
 }
 
 /// Writes `backup` of `state` and its logs, and deletes old backups. Blocks.

@@ -14,7 +14,7 @@ use watchword_keys::{KeyError, Keyring, Owner};
 use super::folder::LogFolder;
 use super::segment::{Bounds, Content, LogKeys, is_thinned};
 use super::{LogError, failed};
-use crate::backup_file::Backup;
+use watchword_backup::backup_file::Backup;
 
 /// The logs of one backup.
 pub struct SavedLogs {
@@ -108,7 +108,7 @@ impl SavedLogs {
         restored: &mut State,
         keyring: &Keyring,
     ) -> Result<impl Iterator<Item = io::Result<SavedSegment>> + Send + use<>, KeyError> {
-        restored.resume_history(self.state.history(), first);
+        restored.keep_history_from(first);
         let erasures = erasures(restored, &LogKeys::of(restored, keyring)?)?;
         Ok(Bounds::all(restored.history()).into_iter().map(move |bounds| {
             let mut segment = self.read(bounds).map_err(io::Error::other)?;

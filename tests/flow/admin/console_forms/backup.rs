@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 use watchword_admin::backup::schedule::backup_gauges;
 use watchword_admin::backup::writer::write_backups;
-use watchword_admin::backup_file;
 use watchword_api::{self as api, AlertKind, BackupScheduleSpec};
+use watchword_backup::backup_file;
 
 use super::{assert_mistake, assert_says, follow, owner, send, value};
 use crate::harness::{Outcome as _, Scene, flow, flow_of_three, minutes};

@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 
 use serde_json::json;
 use watchword_admin::BackgroundTask;
-use watchword_admin::backup_file::Backup;
 use watchword_admin::saved_logs::{LogFilter, LogFolder, SavedLogs};
 use watchword_api::{self as api, DryRun, SettingsEdit};
+use watchword_backup::backup_file::Backup;
 use watchword_core::State;
 use watchword_core::limits::MEASURED_TIME_STEP_MS;
 use watchword_core::time::Timestamp;

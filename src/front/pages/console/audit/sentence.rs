@@ -11,6 +11,7 @@ const PHRASES: &[(&str, &str)] = &[
     ("admin.first", "made {} the first owner"),
     ("admin.link", "created a setup link for the first owner"),
     ("admin.set", "changed {}’s roles"),
+    ("backup.confirm_key", "confirmed the recovery key"),
     ("backup.download", "downloaded a backup"),
     ("backup.schedule", "set the backup schedule"),
     ("backup.stop", "stopped scheduled backups"),

@@ -17,12 +17,12 @@ use std::io::{self, Read};
 
 use data_encoding::{BASE64, HEXLOWER};
 use serde::{Deserialize, Serialize};
-use watchword_api::PASSPHRASE_BYTES_MIN;
 use watchword_base::random::{self, RandomError};
 use watchword_core::State;
 use watchword_core::format::SnapshotError;
+use watchword_core::limits::PASSPHRASE_BYTES_MIN;
 use watchword_core::sha256::{Sha256, sha256};
-use watchword_keys::{KeyError, Owner, PassphraseKey};
+use watchword_keys::{KeyError, Owner, PassphraseKey, RecoveryKey};
 use zeroize::Zeroizing;
 
 const MAGIC: &str = "watchword backup ";
@@ -43,8 +43,12 @@ pub struct Header {
     pub created: String,
     /// The release that made it.
     pub release: String,
-    /// Index of the last entry in the state.
+    /// Index of the last entry in the state. Without an `epoch`, it may be a little higher.
     pub index: u64,
+    /// The cluster's epoch. Only a state that a journal can continue has it: not one of release 1.1, which
+    /// also refuses this field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub epoch: Option<u64>,
     /// Salt of the passphrase, base64.
     salt: String,
 }
@@ -105,7 +109,7 @@ pub enum BackupError {
     #[error("{0} was modified or belongs to a different backup")]
     Changed(Part),
     /// The passphrase is wrong.
-    #[error("incorrect backup passphrase")]
+    #[error("incorrect recovery key or backup passphrase")]
     Passphrase,
     /// The passphrase is too short to protect anything.
     #[error("the passphrase must be at least {PASSPHRASE_BYTES_MIN} characters long")]
@@ -157,11 +161,13 @@ pub fn write(
     let salt = random::bytes::<16>()?;
     let Origin { cluster, created, index } = origin;
     let release = env!("CARGO_PKG_VERSION").to_owned();
-    let header = Header { cluster, created, release, index, salt: BASE64.encode(&salt) };
+    let epoch =
+        if state.rules().backs_up_continuously { Some(state.nodes().epoch()) } else { None };
+    let header = Header { cluster, created, release, index, epoch, salt: BASE64.encode(&salt) };
     let mut bytes = format!("{MAGIC}{FORMAT}\n{}\n", serde_json::to_string(&header)?).into_bytes();
     let digest = sha256(&bytes);
     bytes.extend_from_slice(format!("{}\n", HEXLOWER.encode(&digest)).as_bytes());
-    let key = PassphraseKey::derive(passphrase, &salt)?;
+    let key = RecoveryKey::from_passphrase(passphrase).derive(&salt)?;
     let mut push = |part, is_last, clear: &[u8]| {
         let sealed = key.seal(place(&digest, part, is_last), clear)?;
         let sealed = sealed.as_bytes();
@@ -185,7 +191,7 @@ pub fn write(
 /// # Errors
 /// Names the part that is damaged, cut off or changed.
 pub fn read(bytes: &[u8], passphrase: &[u8]) -> Result<Backup, BackupError> {
-    read_by(bytes, |salt| PassphraseKey::derive(passphrase, salt))
+    read_by(bytes, |salt| RecoveryKey::from_passphrase(passphrase).derive(salt))
 }
 
 /// Like [`read`], for code that has already derived the key from the salt and need not do so each
@@ -243,7 +249,10 @@ pub fn read_start(file: impl Read) -> io::Result<(Vec<u8>, Header)> {
 }
 
 /// The header of the backup that begins with these bytes.
-pub(crate) fn header(start: &[u8]) -> Result<Header, BackupError> {
+///
+/// # Errors
+/// When it is not intact.
+pub fn header(start: &[u8]) -> Result<Header, BackupError> {
     read_header(start).map(|(header, ..)| header)
 }
 
