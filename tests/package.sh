@@ -40,6 +40,16 @@ log_in() {
 
 main_pid() { inside 'systemctl show --property MainPID --value watchword'; }
 
+# eventually LINE: until it succeeds in the host, for a minute at most.
+eventually() {
+  for _ in {1..60}; do
+    ! inside "$1" >"$work/log" 2>&1 || return 0
+    sleep 1
+  done
+  cat "$work/log"
+  fail "this does not succeed: $1"
+}
+
 trap finish EXIT
 make_fresh
 cp -a "$fresh" "$root"
@@ -57,7 +67,7 @@ echo "has a first node"
 inside "$(told docs/start/install.md '## The first node')" >"$work/log"
 grep -q 'https://.*/admin/first-owner' "$work/log" || fail "init prints no link: $(cat "$work/log")"
 [ "$(inside "stat --format %U /proc/$(main_pid)")" = watchword ] || fail "the node runs as another user"
-strangers=$(inside 'find /etc/watchword /var/lib/watchword ! -user watchword')
+strangers=$(inside 'find /etc/watchword /var/lib/watchword /var/backups/watchword ! -user watchword')
 [ "$strangers" = /etc/watchword/watchword.toml ] || fail "not the user's own: $strangers"
 inside 'zgrep --quiet full.*name /usr/share/man/man1/watchword-user-add.1.gz' || fail "there is no manual page"
 links=$(grep -roP --include '*.md' '\]\(\K[^)#:]+(?=[)#])' "$root/usr/share/doc/watchword") || fail "the package has no manual"
@@ -76,6 +86,14 @@ inside "${commands[2]}" <<<"$password"$'\n'"$(oathtool --totp --base32 "$key")"
 inside 'ip address add 192.0.2.10 dev lo'
 inside "$(told docs/applications/radius.md '## Add a gateway')"
 log_in 1
+
+echo "is mirrored"
+inside 'install -d -m 700 /etc/watchword-mirror
+  (umask 077; watchword backup-schedule add-mirror vault >/etc/watchword-mirror/api.key)' 2>"$work/log"
+fingerprint=$(inside 'openssl s_client -connect 127.0.0.1:8443 </dev/null 2>/dev/null | openssl x509 -outform der | sha256sum')
+inside "echo 'MIRROR_OPTIONS=--url https://127.0.0.1:8443 --fingerprint ${fingerprint%% *}' >/etc/watchword-mirror/mirror.env
+  systemctl enable --now watchword-mirror" 2>"$work/log"
+eventually 'journalctl --unit watchword-mirror --lines 5; find /var/lib/watchword-mirror/ -type f -size +1 ! -user watchword | grep .'
 
 echo "is upgraded"
 before=$(main_pid)
@@ -96,11 +114,22 @@ log_in 3
 
 echo "may be run by root meanwhile"
 inside 'systemctl stop watchword; timeout --preserve-status 3 watchword serve' 2>"$work/log"
-strangers=$(inside 'find /var/lib/watchword ! -user watchword')
+strangers=$(inside 'find /var/lib/watchword /var/backups/watchword ! -user watchword')
 [ -z "$strangers" ] || fail "root keeps $strangers"
 inside 'systemctl start watchword'
 
 echo "is purged"
 inside 'apt purge --yes watchword' >"$work/log" 2>&1 || { cat "$work/log"; exit 1; }
-left=$(inside 'find / -xdev -name "*watchword*" ! -path "/root/*" ! -path "/proc/*" ! -path "/sys/*"')
-[ -z "$left" ] || fail "purge leaves $left"
+left=$(inside 'find / -xdev -name "*watchword*" ! -path "/root/*" ! -path "/proc/*" ! -path "/sys/*" -prune
+  ls -A /etc/watchword' | LC_ALL=C sort | xargs)
+[ "$left" = '/etc/watchword /var/backups/watchword /var/lib/private/watchword-mirror /var/lib/watchword-mirror data.key' ] ||
+  fail "purge leaves $left"
+
+echo "is restored by root from what the purge has left, without typing a key"
+inside 'apt install ./watchword_*.deb
+  watchword restore /var/backups/watchword --lost-nodes all --stopped-at now' </dev/null >"$work/log" 2>&1 || { cat "$work/log"; exit 1; }
+inside 'touch /root/restored; systemctl start watchword'
+eventually 'watchword user show jo'
+eventually 'find /var/backups/watchword -type f -newer /root/restored | grep .'
+strangers=$(inside 'find /var/lib/watchword /var/backups/watchword ! -user watchword')
+[ -z "$strangers" ] || fail "root keeps $strangers"

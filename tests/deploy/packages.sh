@@ -62,8 +62,8 @@ check_image() (
     fail "the image does not run watchword serve as user 10001"
   root=$(private_podman image mount "$image")
   same_program "$root/usr/bin/watchword"
-  [ "$(stat --format '%u %a' "$root"/{etc,var/lib}/watchword "$root"/{etc,var/lib,tmp} | xargs)" = '10001 700 10001 700 0 755 0 755 0 1777' ] ||
-    fail "the image's folders have the wrong owners or modes"
+  [ "$(stat --format '%u %a' "$root"/{etc,var/lib,var/backups}/watchword "$root"/{etc,var/lib,var/backups,tmp} | xargs)" = \
+    '10001 700 10001 700 10001 700 0 755 0 755 0 755 0 1777' ] || fail "the image's folders have the wrong owners or modes"
   openssl x509 -noout -in "$root/etc/ssl/certs/ca-certificates.crt"
   mkdir -p "$root"/{proc,dev}
   # shellcheck disable=SC2016 # the inner shell expands them
@@ -73,7 +73,7 @@ check_image() (
     contained() { chroot --userspec 10001:10001 "$0" watchword "$@"; }
     contained init
     contained serve &
-    until contained status --ready; do kill -0 $!; sleep 1; done' "$root"
+    until contained status --ready && [ -e "$0/var/backups/watchword/watchword-backup-folder" ]; do kill -0 $!; sleep 1; done' "$root"
   echo "image: podman loads it, and its root file system runs the same program as user 10001 until the node is ready"
 )
 
@@ -95,8 +95,8 @@ check_rpm() {
   quietly on_host host "timeout 60 sh -c 'while $pid | grep -qxE \"0|$before\"; do sleep 1; done'; $ready"
   quietly on_host host 'rpm --erase watchword'
   ! on_host host 'pgrep watchword' || fail "the node still runs"
-  on_host host 'grep -q "by hand" /etc/watchword/watchword.toml; test -s /etc/watchword/data.key; test -d /var/lib/watchword/data' ||
-    fail "the configuration file, the key or the data are gone"
+  on_host host 'grep -q "by hand" /etc/watchword/watchword.toml; test -s /etc/watchword/data.key; test -d /var/lib/watchword/data
+    test -e /var/backups/watchword/watchword-backup-folder' || fail "the configuration file, the key, the data or the backups are gone"
   echo "RPM: installs the same program with rpm on Debian 12; the node starts, restarts at an upgrade, and keeps its data at removal"
 }
 
