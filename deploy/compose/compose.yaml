@@ -30,7 +30,7 @@ services:
       <<: *environment
       WATCHWORD_PEERS__ADVERTISE: node1
     ports: ["1812:1812/udp", "1813:1813/udp", "8443:8443"]
-    volumes: ["node1:/var/lib/watchword"]
+    volumes: ["node1:/var/lib/watchword", "backups1:/var/backups/watchword"]
 
   node2:
     <<: *node
@@ -39,7 +39,7 @@ services:
       <<: *environment
       WATCHWORD_PEERS__ADVERTISE: node2
     ports: ["1822:1812/udp", "1823:1813/udp", "8444:8443"]
-    volumes: ["node2:/var/lib/watchword"]
+    volumes: ["node2:/var/lib/watchword", "backups2:/var/backups/watchword"]
 
   node3:
     <<: *node
@@ -48,12 +48,15 @@ services:
       <<: *environment
       WATCHWORD_PEERS__ADVERTISE: node3
     ports: ["1832:1812/udp", "1833:1813/udp", "8445:8443"]
-    volumes: ["node3:/var/lib/watchword"]
+    volumes: ["node3:/var/lib/watchword", "backups3:/var/backups/watchword"]
 
 volumes:
   node1:
   node2:
   node3:
+  backups1:
+  backups2:
+  backups3:
 
 secrets:
   bootstrap.secret:

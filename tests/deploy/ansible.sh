@@ -134,6 +134,7 @@ ip link add lan address 02:00:00:00:00:01 up type bridge
 ip address add 192.0.2.1/24 dev lan
 
 bootstrap_secret=$(openssl rand -hex 32)
+recovery_key=$(openssl rand -hex 32)
 printf '%s\n' "$radius_secret" >"$work/radius.secret"
 touch "$work/sign-ins"
 cat >"$work/cluster.toml" <<'TOML'
@@ -144,6 +145,7 @@ TOML
 cat >"$work/variables.yml" <<YAML
 watchword_package: $package
 watchword_bootstrap_secret: "$bootstrap_secret"
+watchword_recovery_key: "$recovery_key"
 watchword_cluster_config: $work/cluster.toml
 watchword_cluster_config_env:
   VPN_SECRET: >-
@@ -216,6 +218,13 @@ for host in node1 node2 node3; do
 done
 echo "hosts with empty volumes create no new cluster"
 
+for host in node1 node2 node3; do on_host "$host" 'systemctl stop watchword'; done
+quietly on_host node2 'rm /etc/watchword/data.key
+  watchword restore /var/backups/watchword --lost-nodes all --stopped-at now --passphrase-file /dev/stdin' < <(echo "$recovery_key")
+quietly play --extra-vars "watchword_package=${newer_package:-$package}"
+for host in node1 node2 node3; do quietly on_host "$host" 'watchword user show jo'; done
+echo "one host restores with the recovery key from the vault, and the playbook joins the others"
+
 for host in node1 node2 node3; do on_host "$host" 'journalctl --no-pager --all'; done >>"$work/all-runs"
-! grep -F -e "$bootstrap_secret" -e "${radius_secret##* }" -e "\$ecret" "$work/all-runs" || fail "a secret is in the logs"
+! grep -F -e "$bootstrap_secret" -e "$recovery_key" -e "${radius_secret##* }" -e "\$ecret" "$work/all-runs" || fail "a secret is in the logs"
 echo "neither Ansible's output nor the hosts' logs contain a secret"

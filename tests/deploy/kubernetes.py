@@ -34,6 +34,7 @@ OPTIONAL = [
     "--set=extraVolumeMounts[0].name=ca,extraVolumeMounts[0].mountPath=/ca",
     "--set-string=config=backup_dir = 'backups'",
 ]
+RESTORE = "--set=restore.args={--lost-nodes,all,--stopped-at,now},restore.claims={backups-test-watchword-1}"
 # No account has these, and the fsGroup is only a supplementary group.
 IDS = "podSecurityContext.runAsUser=23456,podSecurityContext.runAsGroup=23457"
 
@@ -42,7 +43,7 @@ def main():
     assert os.getpid() == 1, "run tests/deploy/kubernetes.sh instead"
     os.umask(0o022)
     run("ip", "link", "set", "lo", "up")
-    for values in ([], OPTIONAL):
+    for values in ([], OPTIONAL, [RESTORE]):
         run("helm", "lint", "--strict", CHART, *REQUIRED, *values)
     print("helm lint passed")
     # The namespace below is restricted, so it would refuse this pod.
@@ -71,13 +72,15 @@ def check_api_server():
     labels = {"pod-security.kubernetes.io/enforce": "restricted"}
     metadata = {"name": NAMESPACE, "labels": labels}
     create({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata})
-    for manifests in (render("default"), render("optional", *OPTIONAL)):
+    for manifests in (render("default"), render("optional", *OPTIONAL), render("restore", RESTORE)):
         for manifest in manifests:
             create(manifest)
         # Pod Security and the check of mounts apply only to pods.
         stateful_set = find_stateful_set(manifests)
         spec = copy.deepcopy(stateful_set["spec"]["template"]["spec"])
-        spec["volumes"].append({"name": "data", "persistentVolumeClaim": {"claimName": "data"}})
+        for claim in stateful_set["spec"]["volumeClaimTemplates"]:
+            name = claim["metadata"]["name"]
+            spec["volumes"].append({"name": name, "persistentVolumeClaim": {"claimName": name}})
         metadata = {"name": stateful_set["metadata"]["name"]}
         create({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec})
     stateful_set["spec"]["misspelled"] = 1
@@ -140,6 +143,7 @@ def check_cluster(manifests):
         pod.create_files(hosts, secret)
     # The local-path provisioner creates such volumes. Other deployments store in a volume's root.
     pods[1].data.chmod(0o777)
+    pods[1].volume("backups").chmod(0o777)
     pods[2].environment["WATCHWORD_DATA_DIR"] = "/var/lib/watchword"
     print("the pods' namespaces and mounts work:", pods[0].cli("--version").strip())
 
@@ -158,9 +162,10 @@ def check_cluster(manifests):
         status = pod.process.wait(pod.spec["terminationGracePeriodSeconds"])
         assert status == 0, f"{pod.name} stopped with status {status}"
     for pod in pods:
-        run("chgrp", "-R", pod.group, pod.data)
-        run("chmod", "-R", "g+rw", pod.data)
-        run("find", pod.data, "-type", "d", "-exec", "chmod", "g+xs", "{}", "+")
+        volumes = [pod.data, pod.volume("backups")]
+        run("chgrp", "-R", pod.group, *volumes)
+        run("chmod", "-R", "g+rw", *volumes)
+        run("find", *volumes, "-type", "d", "-exec", "chmod", "g+xs", "{}", "+")
         pod.start()
     wait_for_cluster(pods, "restart")
     for pod in pods:
@@ -183,6 +188,34 @@ def check_cluster(manifests):
     )
     assert not any(pod.probe("readinessProbe") for pod in pods)
     print("later, pods with empty volumes create no cluster")
+    check_restore(pods)
+
+
+def check_restore(pods):
+    """The manual's procedure, for pods whose data volumes are empty."""
+    for pod in pods:
+        pod.process.kill()
+        pod.process.wait()
+        run("find", pod.data, "-mindepth", "1", "-delete")
+    stateful_set = find_stateful_set(render("test", "--set", IDS, RESTORE))["spec"]
+    assert stateful_set["replicas"] == 1
+    (restore,) = stateful_set["template"]["spec"]["initContainers"]
+    *own, other = restore["volumeMounts"]
+    assert (restore["env"], own) == (pods[0].container["env"], pods[0].container["volumeMounts"])
+    target = pods[0].root / other["mountPath"].lstrip("/")
+    run("mount", "-o", "remount,bind,rw", pods[0].root)
+    target.mkdir(parents=True)
+    run("mount", "-o", "remount,bind,ro", pods[0].root)
+    run("mount", "--bind", "-o", "ro", pods[1].volume("backups"), target)
+    report = run(*pods[0].command(*restore["command"], *restore["args"]))
+    assert "restored up to" in report, report
+    run("umount", target)
+    for pod in pods:
+        pod.start()
+    wait_for_cluster(pods, "restore")
+    for pod in pods:
+        pod.cli("user", "show", "jo")
+    print("the first pod restores from the backup volumes without a typed key, and the others join it")
 
 
 def wait_for_cluster(pods, occasion):
@@ -208,7 +241,8 @@ class Pod:
         (self.container,) = self.spec["containers"]
         self.group = self.spec["securityContext"]["fsGroup"]
         self.root = WORK / self.name
-        self.data = self.process = None
+        self.data = self.volume("data")
+        self.process = None
         fields = {"metadata.name": self.name, "metadata.namespace": NAMESPACE}
         self.environment = {"PATH": "/program"}
         for variable in self.container["env"]:
@@ -253,12 +287,14 @@ class Pod:
         if self.container["securityContext"]["readOnlyRootFilesystem"]:
             run("mount", "-o", "remount,bind,ro", self.root)
 
+    def volume(self, name):
+        return WORK / "volumes" / self.name / name
+
     def create_volume(self, name, secret):
-        path = WORK / "volumes" / self.name / name
+        path = self.volume(name)
         path.mkdir(parents=True)
         volume = next((it for it in self.spec["volumes"] if it["name"] == name), None)
         if volume is None:
-            self.data = path
             (path / "lost+found").mkdir(0o700)
         elif "secret" in volume:
             (path / "..data").mkdir()
@@ -313,7 +349,7 @@ def find_config_map(manifests, name):
 
 def run(*words):
     words = [str(word) for word in words]
-    done = subprocess.run(words, capture_output=True, text=True, timeout=60, check=False)
+    done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, check=False)
     assert done.returncode == 0, f"{' '.join(words)} failed:\n{done.stdout}{done.stderr}"
     return done.stdout
 

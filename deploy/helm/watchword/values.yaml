@@ -47,9 +47,20 @@ persistence:
   # Empty selects the default storage class.
   storageClass: ""
 
+# Each pod has a second volume for its continuous backup. Choose storage that does not fail together with the data.
 backup:
-  # A ReadWriteMany claim for the scheduled backups of all pods. Without it, they are on each pod's data volume.
+  # Empty selects the size and the storage class of the data volume.
+  size: ""
+  storageClass: ""
+  # A ReadWriteMany claim that all pods use instead.
   existingClaim: ""
+
+# Only for disaster recovery (docs/deployment/containers.md).
+restore:
+  # Options of `watchword restore`. If there are any, only the first pod runs, and it restores from its backup volume.
+  args: []
+  # More volume claims to restore from, such as the backup volumes of the other pods.
+  claims: []
 
 podSecurityContext:
   runAsNonRoot: true

@@ -26,3 +26,12 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end -}}
 {{- toJson $peers -}}
 {{- end }}
+
+{{/* Kubernetes refuses to change a StatefulSet's volume claims, with a message that does not say what to do. */}}
+{{- define "watchword.checkClaims" -}}
+{{- $name := include "watchword.fullname" . -}}
+{{- $stored := dig "spec" "volumeClaimTemplates" list (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) -}}
+{{- if and $stored (ne (len $stored) (ternary 2 1 (empty .Values.backup.existingClaim))) -}}
+{{- fail (printf "this upgrade changes the backup volumes, which Kubernetes cannot do in place. Run `kubectl --namespace %s delete statefulset %s --cascade=orphan`, which leaves the pods running, and repeat the upgrade. Then delete each pod, starting with %s-0, and wait until it is ready before you delete the next." .Release.Namespace $name $name) -}}
+{{- end -}}
+{{- end }}

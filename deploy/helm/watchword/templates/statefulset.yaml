@@ -1,3 +1,6 @@
+{{- include "watchword.checkClaims" . -}}
+{{- /* `helm upgrade --reuse-values` supplies no defaults for values that are newer than the release. */ -}}
+{{- $restore := default dict .Values.restore -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -7,7 +10,8 @@ metadata:
     {{- include "watchword.labels" . | nindent 4 }}
 spec:
   serviceName: {{ include "watchword.fullname" . }}-peers
-  replicas: {{ .Values.replicaCount }}
+  # Only one pod restores. The others join it afterwards.
+  replicas: {{ if $restore.args }}1{{ else }}{{ .Values.replicaCount }}{{ end }}
   # All nodes must answer before one of them founds the cluster.
   podManagementPolicy: Parallel
   selector:
@@ -57,51 +61,25 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- end }}
+      {{- with $restore.args }}
+      initContainers:
+        - name: restore
+          command: [watchword, restore, /var/backups/watchword]
+          args:
+            {{- range $restore.claims }}
+            - /restore/{{ . }}
+            {{- end }}
+            {{- range . }}
+            - {{ toString . | quote }}
+            {{- end }}
+          {{- include "watchword.container" $ | nindent 10 }}
+            {{- range $number, $claim := $restore.claims }}
+            - {name: restore-{{ $number }}, mountPath: /restore/{{ $claim }}, readOnly: true}
+            {{- end }}
+      {{- end }}
       containers:
         - name: watchword
-          image: {{ printf "%s:%s" .Values.image.repository .Values.image.tag | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
           command: [watchword, serve]
-          env:
-            - name: POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            # Not the volume's root, which some provisioners make writable for everybody.
-            - name: WATCHWORD_DATA_DIR
-              value: /var/lib/watchword/data
-            - name: WATCHWORD_KEY__KEY_FILE
-              value: /run/secrets/watchword/data.key
-            - name: WATCHWORD_PEERS__ADVERTISE
-              value: $(POD_NAME).{{ include "watchword.peerDomain" . }}
-            - name: WATCHWORD_BOOTSTRAP__PEERS
-              value: {{ include "watchword.peers" . | quote }}
-            - name: WATCHWORD_BOOTSTRAP__SECRET_FILE
-              value: /run/secrets/watchword/bootstrap.secret
-            - name: WATCHWORD_BOOTSTRAP__CREATE_UNTIL
-              valueFrom:
-                configMapKeyRef:
-                  name: {{ include "watchword.fullname" . }}-bootstrap
-                  key: createUntil
-            {{- with .Values.clusterId }}
-            - name: WATCHWORD_NODE__CLUSTER
-              value: {{ . | quote }}
-            {{- end }}
-            {{- if .Values.backup.existingClaim }}
-            - name: WATCHWORD_BACKUP_DIR
-              value: /var/backups/watchword
-            {{- end }}
-            - name: WATCHWORD_DUAL_STACK
-              value: "true"
-            - name: WATCHWORD_HTTPS__LISTEN
-              value: 0.0.0.0:8443
-            - name: WATCHWORD_METRICS__LISTEN
-              value: 0.0.0.0:7480
-            - name: WATCHWORD_BALANCER__STOP_DELAY
-              value: {{ .Values.stopDelaySeconds }}s
-            {{- with .Values.extraEnv }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
           ports:
             - {name: radius, containerPort: 1812, protocol: UDP}
             - {name: accounting, containerPort: 1813, protocol: UDP}
@@ -120,24 +98,7 @@ spec:
             httpGet: {path: /health/ready, port: metrics}
             periodSeconds: 2
             timeoutSeconds: 2
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
-          resources:
-            {{- toYaml .Values.resources | nindent 12 }}
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/watchword}
-            - {name: secret, mountPath: /run/secrets/watchword, readOnly: true}
-            # Even if it is empty, this hides the image's directory, which only the image's user can read.
-            - {name: config, mountPath: /etc/watchword, readOnly: true}
-            {{- if .Values.backup.existingClaim }}
-            - {name: backups, mountPath: /var/backups/watchword}
-            {{- end }}
-            {{- with .Values.extraVolumeMounts }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
+          {{- include "watchword.container" . | nindent 10 }}
       volumes:
         - name: secret
           secret:
@@ -155,6 +116,13 @@ spec:
           persistentVolumeClaim:
             claimName: {{ . | quote }}
         {{- end }}
+        {{- if $restore.args }}
+        {{- range $number, $claim := $restore.claims }}
+        - name: restore-{{ $number }}
+          persistentVolumeClaim:
+            claimName: {{ $claim | quote }}
+        {{- end }}
+        {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -169,3 +137,15 @@ spec:
         resources:
           requests:
             storage: {{ .Values.persistence.size | quote }}
+    {{- if not .Values.backup.existingClaim }}
+    - metadata:
+        name: backups
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with default .Values.persistence.storageClass .Values.backup.storageClass }}
+        storageClassName: {{ . | quote }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ default .Values.persistence.size .Values.backup.size | quote }}
+    {{- end }}

@@ -3,6 +3,8 @@
 watchword_package: ""
 # Required. At least 32 random characters, the same for all hosts. Keep it in Ansible Vault.
 watchword_bootstrap_secret: ""
+# The key that opens the backups: at least 32 random characters. Keep it in Ansible Vault. Without it, the cluster generates one.
+watchword_recovery_key: ""
 
 # The inventory group that lists all full nodes.
 watchword_group: watchword

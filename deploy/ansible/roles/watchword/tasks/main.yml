@@ -10,6 +10,13 @@
       and add this host to the group {{ watchword_group }}.
     quiet: true
 
+- name: Check the recovery key
+  ansible.builtin.assert:
+    that: watchword_recovery_key | string | trim | length >= 32
+    fail_msg: Set watchword_recovery_key to at least 32 random characters.
+    quiet: true
+  when: watchword_recovery_key | string | length > 0
+
 - name: Copy the package
   ansible.builtin.copy:
     src: "{{ watchword_package }}"
@@ -70,6 +77,11 @@
 - name: Let all nodes only join from now on
   ansible.builtin.import_tasks: join_only.yml
   when: watchword_was_running or not ansible_check_mode
+
+- name: Encrypt the backups with the chosen key
+  ansible.builtin.import_tasks: recovery_key.yml
+  run_once: true  # noqa: run-once[task]
+  when: watchword_recovery_key | string | length > 0 and not ansible_check_mode
 
 - name: Configure the cluster
   ansible.builtin.import_tasks: cluster_config.yml
