@@ -153,7 +153,7 @@ part_fronts() {
 first_sign_ins() {
     rm -rf "${dir:?}/1"
     cp -a "$dir/gateways.$1" "$dir/1"
-    serve 1
+    serve_copy 1
     until_ready 1 1
     "$bench/load/applications.py" sign-in "$(radius_port 1)" "$dir/users.csv" "${gateways[$1]}"
     stop 1

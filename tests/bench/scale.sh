@@ -32,18 +32,22 @@ source "$bench/lib/nodes.sh"
 
 since() { awk -v begun="$1" -v now="$EPOCHREALTIME" 'BEGIN { printf "%.3f", now - begun }'; }
 
-# keep_data STATE, restore_data STATE: of the node, which does not run.
-keep_data() { mv "$dir/$first_node/data" "$dir/$first_node/$1"; }
+# keep_data STATE, restore_data STATE: of the node, which does not run. It would refuse data that is older than its backups.
+keep_data() {
+    # Earlier releases have no backup folder.
+    mkdir -p "$dir/$first_node/$1" "$dir/$first_node/data-backups"
+    mv "$dir/$first_node"/data{,-backups} "$dir/$first_node/$1"
+}
 restore_data() {
-    rm -rf "$dir/$first_node/data"
-    cp -a "$dir/$first_node/$1" "$dir/$first_node/data"
+    rm -rf "$dir/$first_node"/data{,-backups}
+    cp -a "$dir/$first_node/$1/." "$dir/$first_node"
     # Otherwise the node's first sync would wait for the copy.
     sync --file-system "$dir"
 }
 
 start_from() {
     restore_data "$1"
-    serve "$first_node"
+    serve_copy "$first_node"
     until_serving "$first_node" 0.1
 }
 
@@ -102,7 +106,7 @@ restart() {
     restore_data killed
     rm -f "$dir/probe.csv.counters"
     begun=$EPOCHREALTIME
-    serve "$first_node"
+    serve_copy "$first_node"
     until_serving "$first_node" 0.03
     load_nodes --users-file "$dir/probe.csv" --in-flight 1 --requests 1 --warm-up 0s --timeout 60s
     since "$begun"

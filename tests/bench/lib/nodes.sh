@@ -93,6 +93,10 @@ run() {
     pids[node]=$!
 }
 serve() { run "$1" serve; }
+# serve_copy NODE: from a copy of its data. Releases up to 1.1 do not notice a copy.
+serve_copy() {
+    if [[ $("$program" serve --help) == *--moved* ]]; then run "$1" serve --moved; else serve "$1"; fi
+}
 # join NODE ADDRESS TOKEN
 join() { run "$1" join "$2" --token "$3"; }
 
