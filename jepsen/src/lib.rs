@@ -14,6 +14,7 @@
 //! * [`client`]: the protocols of the product's users.
 //! * [`db`]: the cluster under test.
 //! * [`generator`], [`workload`]: the operations of the clients.
+//! * [`drill`]: disasters, and the restores after them.
 //! * [`operation`]: pairs of invocations and completions.
 //! * [`fault`]: the faults of a history, as periods of time.
 //! * [`checker`]: from a history to a verdict.
@@ -28,6 +29,7 @@ pub mod checker;
 pub mod cli;
 pub mod client;
 pub mod db;
+pub mod drill;
 pub mod edn;
 pub mod fault;
 pub mod generator;

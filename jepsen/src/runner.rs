@@ -30,6 +30,9 @@ const SAID: &str = "harness.log";
 /// Greatest time for a run besides its planned length: for setup, healing, reads and checks.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(1_200);
 
+/// Greatest time for one round of a drill.
+const RESTORE_TIMEOUT: Duration = Duration::from_secs(180);
+
 /// A run to execute, with its directory.
 pub struct Job {
     /// Its options.
@@ -87,6 +90,8 @@ impl Circumstances<'_> {
             nodes: run.nodes,
             sites: run.sites.clone(),
             seconds: run.seconds,
+            drill: run.drill,
+            rounds: run.rounds,
             workloads,
             nemeses,
             pace: run.pace,
@@ -152,7 +157,8 @@ fn make(job: &Job, display: &Display) -> Result<Results> {
         .context("starting the run")?;
     let lines = child.stdout.take();
     let with_faults = Duration::from_secs(job.options.seconds) * ROUNDS_MAX;
-    let limit = with_faults + Duration::from_secs(job.options.heal_seconds) + TIMEOUT;
+    let restores = RESTORE_TIMEOUT * job.options.rounds;
+    let limit = with_faults + restores + Duration::from_secs(job.options.heal_seconds) + TIMEOUT;
     let ended = thread::scope(|scope| {
         if let Some(lines) = lines {
             scope.spawn(|| {
@@ -217,9 +223,11 @@ impl Display {
         }
         let word = results.verdict.word();
         println!("{word:8} {:28} {}", label(job), job.dir.display());
-        // These figures are the result of a run over distance, sites or a branch, also if it is valid.
+        // These figures are the result of a run over distance, sites or a branch, or of a drill, also
+        // if it is valid.
         let has_figures = |one: &Finding| {
-            one.checker.starts_with("progress")
+            job.options.drill.is_some()
+                || one.checker.starts_with("progress")
                 || one.checker == "sites"
                 || one.checker.ends_with(" alone/")
         };

@@ -11,13 +11,14 @@ use std::path::Path;
 use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
 
+use crate::drill::Drill;
 use crate::lab::Route;
 use crate::nemesis;
 use crate::rng::Rng;
 use crate::workload;
 
 /// The suites that are part of the program.
-pub const SHIPPED: [(&str, &str); 10] = [
+pub const SHIPPED: [(&str, &str); 11] = [
     ("change", include_str!("../suites/change.toml")),
     ("smoke", include_str!("../suites/smoke.toml")),
     ("ci", include_str!("../suites/ci.toml")),
@@ -25,6 +26,7 @@ pub const SHIPPED: [(&str, &str); 10] = [
     ("sites", include_str!("../suites/sites.toml")),
     ("alone", include_str!("../suites/alone.toml")),
     ("power", include_str!("../suites/power.toml")),
+    ("restore", include_str!("../suites/restore.toml")),
     ("soak", include_str!("../suites/soak.toml")),
     ("release", include_str!("../suites/release.toml")),
     ("control", include_str!("../suites/control.toml")),
@@ -55,7 +57,13 @@ pub struct Run {
     pub sites: Vec<usize>,
     /// Seconds with faults.
     pub seconds: u64,
+    /// A disaster drill, in place of workloads and faults.
+    pub drill: Option<Drill>,
+    /// How often the drill `power-loss` restores the cluster.
+    #[serde(default)]
+    pub rounds: u32,
     /// The possible workloads.
+    #[serde(default)]
     pub workloads: Vec<String>,
     /// How many of them the seed chooses. Without this, all.
     pub workloads_drawn: Option<usize>,
@@ -132,6 +140,11 @@ impl Suite {
 
 impl Run {
     fn check(&self) -> Result<()> {
+        ensure!(
+            self.drill.is_some() == self.workloads.is_empty(),
+            "run {:?}: it needs either `workloads` or a `drill`",
+            self.name
+        );
         for name in &self.workloads {
             let known = workload::NAMES.contains(&name.as_str());
             ensure!(known, "run {:?}: there is no workload {name:?}", self.name);

@@ -48,6 +48,9 @@ step_all_faults() { run_suite release; }
 # Power cuts of one node and of all, under load.
 step_jepsen_power() { run_suite power; }
 
+# Twenty restores after a power cut of all nodes, a share that hangs, a data directory that is put back, and a rehearsal.
+step_jepsen_restore() { run_suite restore; }
+
 parts_random_faults() { seq $(((${WATCHWORD_JEPSEN_RUNS:-40} - 1) / random_runs_per_part + 1)); }
 
 # Each part draws a new seed, from which it draws the workloads and faults of its runs.

@@ -36,7 +36,7 @@ optional_inputs() {
     package-program) echo 'tests/steps/rust.sh' ;;
     seeds-*) echo 'tests/sim/|tests/steps/simulation.sh' ;;
     years | histories) echo 'tests/(flow|sim|harness)/|tests/steps/simulation.sh' ;;
-    jepsen | smoke-runs | distance | sites | alone | all-faults | jepsen-power | random-faults-*) echo 'jepsen/|tests/steps/jepsen.sh' ;;
+    jepsen | smoke-runs | distance | sites | alone | all-faults | jepsen-power | jepsen-restore | random-faults-*) echo 'jepsen/|tests/steps/jepsen.sh' ;;
     fuzz-*) echo 'fuzz/|tests/steps/fuzz.sh' ;;
     test-slow) echo 'docs/(?!develop/)|tests/(flow|sim|process|harness|it/harness|it/released)/' ;;
     power-cut | kill) echo "tests/steps/(stress|jepsen).sh|$nextest" ;;
@@ -79,7 +79,7 @@ is_input() {
 uses_packaged_program() {
   case $1 in
     peers | slow-* | api-* | upgrade-* | package-* | monitoring | kubernetes | ansible | soak | chaos) true ;;
-    smoke-runs | distance | sites | alone | all-faults | jepsen-power | random-faults-*) true ;;
+    smoke-runs | distance | sites | alone | all-faults | jepsen-power | jepsen-restore | random-faults-*) true ;;
     *) false ;;
   esac
 }

@@ -24,6 +24,7 @@ pub mod grace;
 pub mod lockout;
 pub mod login;
 pub mod logs;
+pub mod loss;
 pub mod once;
 mod plan;
 pub mod program;
@@ -32,6 +33,7 @@ pub mod refusal;
 pub mod register;
 pub mod session;
 pub mod sites;
+pub mod slowdown;
 pub mod verdicts;
 
 use std::fmt;
@@ -290,6 +292,8 @@ fn judge(
         Checker::Race { racing_min } => Ok(alone::race::check(events, operations, *racing_min)),
         Checker::Cuts => Ok(alone::cuts::check(events, operations)),
         Checker::Record => alone::record::check(events, operations),
+        Checker::Loss => loss::check(events, operations),
+        Checker::Slowdown => slowdown::check(events, operations),
         Checker::Refusal => Ok(refusal::check(events)),
         Checker::Coverage { required } => Ok(coverage::check(events, required)),
         Checker::Logs { paths, excuses } => Ok(logs::check(events, paths, excuses)),

@@ -122,6 +122,10 @@ pub enum Checker {
     Record,
     /// [`super::digest`].
     Digest,
+    /// [`super::loss`].
+    Loss,
+    /// [`super::slowdown`].
+    Slowdown,
     /// [`super::refusal`].
     Refusal,
     /// [`super::coverage`].
@@ -167,6 +171,8 @@ impl Checker {
             | Self::Cuts
             | Self::Record
             | Self::Digest
+            | Self::Loss
+            | Self::Slowdown
             | Self::Refusal
             | Self::Coverage { .. }
             | Self::Logs { .. } => false,
@@ -221,6 +227,8 @@ impl fmt::Display for Check {
             Checker::Cuts => "cuts",
             Checker::Record => "record",
             Checker::Digest => "digest",
+            Checker::Loss => "loss",
+            Checker::Slowdown => "slowdown",
             Checker::Refusal => "refusal",
             Checker::Coverage { .. } => "coverage",
             Checker::Logs { .. } => "logs",

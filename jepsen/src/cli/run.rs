@@ -51,6 +51,9 @@ pub struct RunArgs {
     /// The seed of the one run that `--only` names, as its report shows it.
     #[arg(long, value_name = "SEED", requires = "only", conflicts_with = "seed")]
     exactly: Option<u64>,
+    /// How often the run `power-loss` restores the cluster. Without this, as the suite says.
+    #[arg(long, value_name = "N")]
+    rounds: Option<u32>,
     #[command(flatten)]
     common: Common,
 }
@@ -109,7 +112,10 @@ pub struct PerformArgs {
 /// # Errors
 /// When there is no such suite, or a run cannot start.
 pub fn run(args: &RunArgs) -> Result<u8> {
-    let suite = Suite::find(&args.suite)?;
+    let mut suite = Suite::find(&args.suite)?;
+    for run in suite.runs.iter_mut().filter(|run| run.rounds > 0) {
+        run.rounds = args.rounds.unwrap_or(run.rounds);
+    }
     if let Some(only) = &args.only {
         let names: Vec<&str> = suite.runs.iter().map(|run| run.name.as_str()).collect();
         let known = names.contains(&only.as_str());

@@ -4,6 +4,7 @@
 //! host, from 0. The product's own ids change when a node is replaced, and only this module knows
 //! them.
 
+pub(crate) mod backup;
 mod certificate;
 mod deputy;
 mod digest;
@@ -94,22 +95,23 @@ pub struct Db {
 }
 
 impl Db {
-    /// Makes a cluster of `program` on the hosts of `lab`, but does not start it. Configuration and
+    /// Makes a cluster of `program` on the first `hosts` of `lab`, but does not start it. Configuration and
     /// logs are below `dir`.
     ///
     /// # Errors
     /// When the files cannot be written.
     pub fn new(
         lab: Arc<Lab>,
+        hosts: usize,
         program: &Path,
         dir: &Path,
         timing: Timing,
         sites: Vec<Site>,
     ) -> Result<Self> {
         fs::create_dir_all(dir)?;
-        let addresses = (0..lab.hosts()).map(|host| Ok(lab.address(host)?.into()));
+        let addresses = (0..hosts).map(|host| Ok(lab.address(host)?.into()));
         let certificate = Certificate::make(dir, &addresses.collect::<Result<Vec<_>>>()?)?;
-        let nodes = (0..lab.hosts()).map(|host| {
+        let nodes = (0..hosts).map(|host| {
             let site = sites.iter().find(|site| site.hosts.contains(&host)).cloned();
             Node::new(&lab, host, dir, program, &certificate, timing, site)
         });

@@ -150,6 +150,12 @@ impl Node {
         (1..=starts).map(count).sum()
     }
 
+    /// What it has logged since its latest start.
+    pub(super) fn last_log(&self) -> Result<String> {
+        let start = self.inner().starts;
+        Ok(fs::read_to_string(self.log(start))?)
+    }
+
     /// The log of its start with this number.
     fn log(&self, start: usize) -> PathBuf {
         self.logs.join(format!("start-{start:03}.log"))
@@ -206,6 +212,16 @@ impl Node {
     /// Its data directory.
     pub(super) fn data(&self) -> PathBuf {
         self.disk.join("data")
+    }
+
+    /// Its backup folder, in the default place.
+    pub(super) fn backups(&self) -> PathBuf {
+        self.disk.join("data-backups")
+    }
+
+    /// Its configuration file.
+    pub(super) fn config(&self) -> &Path {
+        &self.config
     }
 
     /// Returns the command line for it.
@@ -407,7 +423,7 @@ impl Node {
         for entry in fs::read_dir(&self.disk)? {
             let path = entry?.path();
             // Leave the files of the file system itself, such as `lost+found`.
-            if path.file_name().is_some_and(|name| name == "data") {
+            if path == self.data() || path == self.backups() {
                 fs::remove_dir_all(path)?;
             } else if path.is_file() {
                 fs::remove_file(path)?;

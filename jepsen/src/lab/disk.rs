@@ -21,8 +21,9 @@ use serde::Serialize;
 use super::{run, sys};
 use crate::wait;
 
-/// Size of a disk. Only written blocks take memory.
-const BYTES: u64 = 400 << 20;
+/// Size of a disk. Only written blocks take memory. A node writes no backup to a disk with less than
+/// 512 MiB free.
+const BYTES: u64 = 2 << 30;
 /// The prefix of the image files. With it the laboratory recognises images that an earlier run has
 /// left.
 const PREFIX: &str = "watchword-jepsen-";
@@ -55,7 +56,9 @@ impl Disk {
             .and_then(|file| file.set_len(BYTES))
             .with_context(|| format!("making {}", image.display()))?;
         // No reserve for root, because we are root and would be the only ones to use it.
-        run(Command::new("mkfs.ext4").args(["-q", "-F", "-m", "0", "-N", "4096"]).arg(&image))?;
+        let mut format = Command::new("mkfs.ext4");
+        format.args(["-q", "-F", "-m", "0", "-N", "4096", "-T", "small", "-J", "size=8"]);
+        run(format.arg(&image))?;
         fs::create_dir_all(&root).with_context(|| format!("making {}", root.display()))?;
         let disk = Self { image, root };
         disk.mount()?;
@@ -94,6 +97,18 @@ impl Disk {
         let recovers = self.has_journal_to_recover()?;
         self.mount()?;
         Ok(recovers)
+    }
+
+    /// Makes every write hang, until the result is dropped.
+    ///
+    /// No signal ends such a write. If the run is killed meanwhile, mount the disk's loop device and
+    /// run `fsfreeze --unfreeze` on it.
+    ///
+    /// # Errors
+    /// When the kernel refuses.
+    pub fn freeze(&self) -> Result<Frozen<'_>> {
+        run(Command::new("fsfreeze").arg("--freeze").arg(&self.root))?;
+        Ok(Frozen(self))
     }
 
     /// Fills the disk, and returns how many bytes that took.
@@ -193,6 +208,18 @@ impl Drop for Disk {
         // Lazily: the processes that still use it will be killed soon. The loop device disappears
         // with the last of them.
         let _ = unmount(&self.root, UnmountFlags::DETACH);
+    }
+}
+
+/// A disk on which every write hangs.
+#[derive(Debug)]
+pub struct Frozen<'a>(&'a Disk);
+
+impl Drop for Frozen<'_> {
+    fn drop(&mut self) {
+        if let Err(error) = run(Command::new("fsfreeze").arg("--unfreeze").arg(&self.0.root)) {
+            eprintln!("{} stays frozen: {error:#}", self.0.root.display());
+        }
     }
 }
 

@@ -30,7 +30,7 @@ use anyhow::{Context, Result, ensure};
 use rustix::mount::{MountFlags, UnmountFlags, mount, unmount};
 
 pub use clock::{Clock, Strobe};
-pub use disk::{Disk, Usage, detach_leftovers};
+pub use disk::{Disk, Frozen, Usage, detach_leftovers};
 pub use fabric::{Counters, Link, Port, Route};
 pub use namespace::{enter, missing};
 pub use process::Process;
@@ -142,6 +142,14 @@ impl Lab {
     /// When there is no such host.
     pub fn disk(&self, host: usize) -> Result<&Disk> {
         Ok(&self.host(host)?.disk)
+    }
+
+    /// Makes a further disk, mounted at `root`.
+    ///
+    /// # Errors
+    /// When the kernel or a tool refuses.
+    pub fn add_disk(&self, name: &str, root: PathBuf) -> Result<Disk> {
+        Disk::make(&self.images, name, root)
     }
 
     /// Returns the wall clock of a host.

@@ -26,6 +26,7 @@ pub use options::Options;
 
 use crate::checker::{self, Check, Checker, Excuse, Finding, Plan, Validity};
 use crate::db::{Db, Timing};
+use crate::drill::{Drill, Setting};
 use crate::generator::Phase;
 use crate::history::{self, Event, HISTORY, Kind, NEMESIS, Recorder};
 use crate::lab::Lab;
@@ -81,7 +82,7 @@ const PROGRESS: Duration = Duration::from_secs(1);
 /// # Errors
 /// When a name has no workload, or no nemesis.
 pub fn plan(options: &Options) -> Result<Plan> {
-    let mut checks = Vec::new();
+    let mut checks = options.drill.map(Drill::checks).unwrap_or_default();
     for workload in cast(options)? {
         checks.extend(workload.checks(options.full_nodes()));
     }
@@ -112,8 +113,10 @@ pub fn plan(options: &Options) -> Result<Plan> {
         let bound_ms = FAILOVER_MS + FAILOVER_TRIPS * longest;
         checks.push(Check::new("steady/", Checker::Progress { bound_ms }));
     }
-    checks.push(Check::new("", Checker::Digest));
-    checks.push(Check::new("", Checker::Availability { bound_ms }));
+    if options.drill.is_none() {
+        checks.push(Check::new("", Checker::Digest));
+        checks.push(Check::new("", Checker::Availability { bound_ms }));
+    }
     checks.push(Check::new("", Checker::Logs { paths, excuses }));
     if !required.is_empty() {
         checks.push(Check::new("", Checker::Coverage { required: required.into_iter().collect() }));
@@ -158,17 +161,34 @@ fn act(
     progress("making the laboratory");
     let work = WorkDir::make()?;
     let rng = Rng::new(options.seed);
-    let lab = Arc::new(Lab::build(options.nodes, options.seed, &work.0)?);
+    let hosts = options.nodes + options.drill.map_or(0, Drill::spare_hosts);
+    let lab = Arc::new(Lab::build(hosts, options.seed, &work.0)?);
     options.routes.iter().for_each(|route| lab.switch().lay(*route));
-    let is_hurried = options.hurried || options.routes.is_empty();
+    let is_hurried = options.hurried || (options.routes.is_empty() && options.drill.is_none());
     let timing = if is_hurried { Timing::Hurried } else { Timing::Default };
     let sites = match options.workloads.iter().any(|name| name == workload::ALONE) {
         true => Site::with_branch(options.nodes),
         false => Site::all(&options.sites),
     };
-    let db = Db::new(Arc::clone(&lab), &options.watchword, &dir.join(NODES), timing, sites)?;
+    let files = dir.join(NODES);
+    let db = Db::new(Arc::clone(&lab), options.nodes, &options.watchword, &files, timing, sites)?;
     let recorder = Recorder::create(history)?;
-    let done = go_through(options, &lab, &db, &recorder, &rng, progress, own);
+    let done = if let Some(drill) = options.drill {
+        let phase = Phase::new();
+        // Outside its load, a drill's commands may take their time.
+        phase.end();
+        let setting = Setting {
+            stage: Stage { db: &db, recorder: &recorder, phase: &phase, rng },
+            lab: &lab,
+            work: &work.0,
+            duration: Duration::from_secs(options.seconds),
+            rounds: options.rounds,
+            progress,
+        };
+        drill.perform(&setting, own)
+    } else {
+        go_through(options, &lab, &db, &recorder, &rng, progress, own)
+    };
     own.push(liveness::undisturbed(&db));
     done?;
     Ok(recorder.finish()?)

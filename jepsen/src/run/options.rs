@@ -10,6 +10,7 @@ use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 
 use crate::checker::Plan;
+use crate::drill::Drill;
 use crate::lab::Route;
 use crate::suite::SHIPPED;
 
@@ -36,6 +37,12 @@ pub struct Options {
     pub sites: Vec<usize>,
     /// Seconds with faults.
     pub seconds: u64,
+    /// A disaster drill, in place of workloads and faults.
+    #[serde(default)]
+    pub drill: Option<Drill>,
+    /// How often the drill `power-loss` restores the cluster.
+    #[serde(default)]
+    pub rounds: u32,
     /// The workloads, all at the same time.
     pub workloads: Vec<String>,
     /// The faults, each at its own pace.

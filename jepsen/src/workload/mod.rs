@@ -4,7 +4,7 @@
 //! several can run at the same time. It uses only the public interfaces of the product, and does
 //! not judge: it records its requests and the answers.
 
-mod actor;
+pub(crate) mod actor;
 mod again;
 mod alone;
 mod app;

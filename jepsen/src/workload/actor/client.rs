@@ -16,19 +16,19 @@ use crate::workload::{RETRY, Stage};
 const ANSWERING: Duration = Duration::from_secs(10);
 
 /// Records the operations of one client.
-pub(in crate::workload) struct Client<'a> {
+pub(crate) struct Client<'a> {
     recorder: &'a Recorder,
     process: Process,
 }
 
 impl<'a> Client<'a> {
     /// Makes a client with a new process.
-    pub(in crate::workload) fn new(recorder: &'a Recorder) -> Self {
+    pub(crate) fn new(recorder: &'a Recorder) -> Self {
         Self { recorder, process: recorder.new_process() }
     }
 
     /// Records an operation that no node was asked for.
-    pub(in crate::workload) fn happened(&mut self, f: &str, key: &str, value: Value) {
+    pub(crate) fn happened(&mut self, f: &str, key: &str, value: Value) {
         let key = Some(key.to_owned());
         let begun =
             self.recorder.record(Event { key, ..Event::new(self.process, Kind::Invoke, f) });
@@ -36,14 +36,7 @@ impl<'a> Client<'a> {
     }
 
     /// Records the beginning of an operation.
-    pub(in crate::workload) fn begin(
-        &self,
-        f: &str,
-        key: &str,
-        value: Value,
-        node: &str,
-        via: &str,
-    ) -> Event {
+    pub(crate) fn begin(&self, f: &str, key: &str, value: Value, node: &str, via: &str) -> Event {
         self.recorder.record(Event {
             key: Some(key.to_owned()),
             value,
@@ -55,7 +48,7 @@ impl<'a> Client<'a> {
 
     /// Records the end of an operation. If the outcome is unknown, the client continues as a new
     /// process, because the operation may still be under way.
-    pub(in crate::workload) fn end(&mut self, event: Event) {
+    pub(crate) fn end(&mut self, event: Event) {
         let is_unknown = event.kind == Kind::Info;
         self.recorder.record(event);
         if is_unknown {
@@ -64,7 +57,7 @@ impl<'a> Client<'a> {
     }
 
     /// Records the end of a command that changes something; returns its outcome.
-    pub(in crate::workload) fn end_change(&mut self, begun: &Event, answer: &Answer) -> Kind {
+    pub(crate) fn end_change(&mut self, begun: &Event, answer: &Answer) -> Kind {
         let kind = answer.change();
         self.end(Event { error: answer.error(), ..begun.completed(kind) });
         kind
@@ -72,14 +65,14 @@ impl<'a> Client<'a> {
 }
 
 /// A client that uses the command lines of several nodes.
-pub(in crate::workload) struct Operator<'a> {
+pub(crate) struct Operator<'a> {
     stage: &'a Stage<'a>,
     client: Client<'a>,
 }
 
 impl<'a> Operator<'a> {
     /// Makes a client.
-    pub(in crate::workload) fn new(stage: &'a Stage<'a>) -> Self {
+    pub(crate) fn new(stage: &'a Stage<'a>) -> Self {
         Self { stage, client: Client::new(stage.recorder) }
     }
 
@@ -87,7 +80,7 @@ impl<'a> Operator<'a> {
     ///
     /// # Errors
     /// When the command cannot be started.
-    pub(in crate::workload) fn change(
+    pub(crate) fn change(
         &mut self,
         f: &str,
         key: &str,
@@ -103,7 +96,7 @@ impl<'a> Operator<'a> {
     ///
     /// # Errors
     /// As [`change`](Self::change), and when the answer is no JSON.
-    pub(in crate::workload) fn make(
+    pub(crate) fn make(
         &mut self,
         f: &str,
         key: &str,
@@ -120,7 +113,7 @@ impl<'a> Operator<'a> {
     ///
     /// # Errors
     /// When the command cannot be started, or the answer has no such value.
-    pub(in crate::workload) fn read<T>(
+    pub(crate) fn read<T>(
         &mut self,
         f: &str,
         key: &str,
@@ -144,7 +137,7 @@ impl<'a> Operator<'a> {
     ///
     /// # Errors
     /// As [`read`](Self::read), and when there is no answer after some tries.
-    pub(in crate::workload) fn read_at_last(
+    pub(crate) fn read_at_last(
         &mut self,
         f: &str,
         key: &str,
@@ -174,37 +167,32 @@ impl<'a> Operator<'a> {
 }
 
 /// One request of several that start at the same time, with its data for the history.
-pub(in crate::workload) struct Racer<'r> {
+pub(crate) struct Racer<'r> {
     /// The name of the operation.
-    pub(in crate::workload) f: &'r str,
+    pub(crate) f: &'r str,
     /// The key of the operation.
-    pub(in crate::workload) key: &'r str,
+    pub(crate) key: &'r str,
     /// Its value. The verdict is added to an object or to `null`; a number stays as it is.
-    pub(in crate::workload) value: Value,
+    pub(crate) value: Value,
     /// The request and its route.
-    pub(in crate::workload) flight: Flight,
+    pub(crate) flight: Flight,
 }
 
 impl<'r> Racer<'r> {
     /// Makes a request for one node. If the node does not answer, it gets `count` copies in all.
-    pub(in crate::workload) fn copies(
-        key: &'r str,
-        request: &Request,
-        host: usize,
-        count: usize,
-    ) -> Self {
+    pub(crate) fn copies(key: &'r str, request: &Request, host: usize, count: usize) -> Self {
         let flight = Flight { request: request.clone(), route: vec![host; count] };
         Self { f: "request", key, value: Value::Null, flight }
     }
 }
 
 /// Clients that share a thread and a socket, so that all of them can ask at the same moment.
-pub(in crate::workload) struct Party<'a> {
+pub(crate) struct Party<'a> {
     stage: &'a Stage<'a>,
     radius: Radius,
     clients: Vec<Client<'a>>,
     /// Random numbers for the requests.
-    pub(in crate::workload) rng: Rng,
+    pub(crate) rng: Rng,
 }
 
 impl<'a> Party<'a> {
@@ -212,11 +200,7 @@ impl<'a> Party<'a> {
     ///
     /// # Errors
     /// When the socket cannot be opened.
-    pub(in crate::workload) fn new(
-        stage: &'a Stage<'a>,
-        workload: &str,
-        number: usize,
-    ) -> Result<Self> {
+    pub(crate) fn new(stage: &'a Stage<'a>, workload: &str, number: usize) -> Result<Self> {
         Self::with_retry(stage, workload, number, RETRY)
     }
 
@@ -224,7 +208,7 @@ impl<'a> Party<'a> {
     ///
     /// # Errors
     /// When the socket cannot be opened.
-    pub(in crate::workload) fn with_retry(
+    pub(crate) fn with_retry(
         stage: &'a Stage<'a>,
         workload: &str,
         number: usize,
@@ -235,22 +219,18 @@ impl<'a> Party<'a> {
     }
 
     /// Makes a new request with this route.
-    pub(in crate::workload) fn flight(
-        &mut self,
-        question: &Question<'_>,
-        route: Vec<usize>,
-    ) -> Flight {
+    pub(crate) fn flight(&mut self, question: &Question<'_>, route: Vec<usize>) -> Flight {
         Flight { request: self.radius.request(question), route }
     }
 
     /// Makes a new request that goes to one node after the other until one answers.
-    pub(in crate::workload) fn flight_anywhere(&mut self, question: &Question<'_>) -> Flight {
+    pub(crate) fn flight_anywhere(&mut self, question: &Question<'_>) -> Flight {
         let route = self.route();
         self.flight(question, route)
     }
 
     /// Returns all nodes in random order, as a route.
-    pub(in crate::workload) fn route(&mut self) -> Vec<usize> {
+    pub(crate) fn route(&mut self) -> Vec<usize> {
         let mut route: Vec<usize> = (0..self.stage.db.size()).collect();
         self.rng.shuffle(&mut route);
         route
@@ -258,7 +238,7 @@ impl<'a> Party<'a> {
 
     /// Returns routes for requests that race. Each begins at another node, as long as there are
     /// enough nodes.
-    pub(in crate::workload) fn routes(&mut self, count: usize) -> Vec<Vec<usize>> {
+    pub(crate) fn routes(&mut self, count: usize) -> Vec<Vec<usize>> {
         let route = self.route();
         let from = |start: usize| {
             let mut route = route.clone();
@@ -273,7 +253,7 @@ impl<'a> Party<'a> {
     ///
     /// # Errors
     /// As [`race`](Self::race).
-    pub(in crate::workload) fn begin_login(
+    pub(crate) fn begin_login(
         &mut self,
         key: &str,
         user: &str,
@@ -297,7 +277,7 @@ impl<'a> Party<'a> {
     ///
     /// # Errors
     /// As [`race`](Self::race).
-    pub(in crate::workload) fn end_login(
+    pub(crate) fn end_login(
         &mut self,
         key: &str,
         user: &str,
@@ -320,10 +300,7 @@ impl<'a> Party<'a> {
     ///
     /// # Errors
     /// When the socket fails.
-    pub(in crate::workload) fn race(
-        &mut self,
-        racers: Vec<Racer<'_>>,
-    ) -> Result<Vec<Option<Reply>>> {
+    pub(crate) fn race(&mut self, racers: Vec<Racer<'_>>) -> Result<Vec<Option<Reply>>> {
         while self.clients.len() < racers.len() {
             self.clients.push(Client::new(self.stage.recorder));
         }

@@ -1,7 +1,7 @@
 //! Who acts in the workloads: clients, applications, users, their phones and a provider.
 
 pub(super) mod application;
-pub(super) mod client;
+pub(crate) mod client;
 pub(super) mod phone;
 pub(super) mod provider;
-pub(super) mod users;
+pub(crate) mod users;

@@ -11,24 +11,24 @@ use crate::rng::Rng;
 pub const COLUMNS: &str = "username,hotp_key,digits\n";
 
 /// A user with a token.
-pub(in crate::workload) struct User {
+pub(crate) struct User {
     /// The place in the pool.
-    pub(in crate::workload) place: usize,
+    pub(crate) place: usize,
     /// The name in Watchword.
-    pub(in crate::workload) name: String,
+    pub(crate) name: String,
     /// The key of the token.
-    pub(in crate::workload) key: Key,
+    pub(crate) key: Key,
 }
 
 /// A pool of users. Each user goes to one client only.
-pub(in crate::workload) struct Pool {
+pub(crate) struct Pool {
     users: Vec<User>,
     next: AtomicUsize,
 }
 
 impl Pool {
     /// Makes `count` users whose names begin with the name of the workload.
-    pub(in crate::workload) fn new(workload: &str, count: usize, rng: &Rng) -> Self {
+    pub(crate) fn new(workload: &str, count: usize, rng: &Rng) -> Self {
         let mut rng = rng.fork("keys");
         let user = |number| {
             let key: Vec<u8> = (0..3).flat_map(|_| rng.next_u64().to_be_bytes()).take(20).collect();
@@ -39,12 +39,12 @@ impl Pool {
     }
 
     /// Returns the users as rows of a CSV file.
-    pub(in crate::workload) fn rows(&self) -> String {
+    pub(crate) fn rows(&self) -> String {
         self.users.iter().map(|user| format!("{},{},8\n", user.name, user.key.base32())).collect()
     }
 
     /// Returns the names of the users.
-    pub(in crate::workload) fn names(&self) -> Vec<&str> {
+    pub(crate) fn names(&self) -> Vec<&str> {
         self.users.iter().map(|user| user.name.as_str()).collect()
     }
 
@@ -52,7 +52,7 @@ impl Pool {
     ///
     /// # Errors
     /// When there is none left: the run was longer than the pool was made for.
-    pub(in crate::workload) fn take(&self) -> Result<&User> {
+    pub(crate) fn take(&self) -> Result<&User> {
         self.at(self.next.fetch_add(1, Ordering::Relaxed))
     }
 
@@ -60,7 +60,7 @@ impl Pool {
     ///
     /// # Errors
     /// When the pool has no such place.
-    pub(in crate::workload) fn at(&self, place: usize) -> Result<&User> {
+    pub(crate) fn at(&self, place: usize) -> Result<&User> {
         self.users.get(place).with_context(|| format!("all {} users are spent", self.users.len()))
     }
 }
