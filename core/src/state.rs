@@ -26,6 +26,7 @@ use crate::data_key::DataKeys;
 use crate::directory::Directory;
 use crate::fingerprint::Fingerprints;
 use crate::format::Format;
+use crate::gap::GapState;
 use crate::gateway::Gateways;
 use crate::group::Groups;
 use crate::history::History;
@@ -180,6 +181,7 @@ pub struct State {
     pub(crate) help_calls: OrdMap<UserId, HelpCall>,
     pub(crate) gateways: Gateways,
     pub(crate) leases: Leases,
+    pub(crate) gap_state: GapState,
     /// There if this is the fork on which a deputy decides alone.
     pub(crate) fork: Option<Box<Fork>>,
     /// The first record of the history that the syslog server lacks.
@@ -202,6 +204,9 @@ impl State {
     /// Total and deterministic: it never fails, blocks or panics, and a refused command changes
     /// nothing but the state's time, and what expires with it. The caller feeds every index once, in order.
     pub fn apply(&mut self, index: u64, entry: &Entry) -> Applied {
+        if self.gap_state.unconfirmed > 0 {
+            self.confirm_gaps(entry);
+        }
         self.time = self.time.max(entry.time);
         self.leases.note_time(self.time);
         let at = Moment { index, now: self.time, stamped: entry.time, issuer: None };
@@ -397,6 +402,7 @@ impl State {
     /// Drops what other tables know of a device that is gone for good.
     pub(crate) fn forget_use_of(&mut self, id: DeviceId) {
         self.spent_steps.remove(&id);
+        self.note_token_synced(id);
         self.leases.tokens.remove(&id);
         self.totals.last_uses.remove(&id);
     }

@@ -92,7 +92,9 @@ impl State {
             return;
         }
         let shift = Shift { now, by_ms, corrects_all_times: self.rules().corrects_all_times };
+        self.lower_totp_fence(now);
         self.correct_steps(shift);
+        self.renew_totp_fence();
         self.correct_links(shift);
         let ahead = std::mem::replace(&mut self.time, now);
         self.correct_users(shift);
@@ -119,6 +121,7 @@ impl State {
         self.receipts.correct_time(shift);
         self.groups.correct_time(shift);
         self.gateways.correct_time(shift);
+        self.gap_state.correct_time(shift);
         self.history.correct_time(shift);
         self.totals.correct_time(shift, now);
         self.privileges.correct_time(shift);

@@ -13,6 +13,7 @@ use watchword_domain_applications::{
 };
 use watchword_domain_logs::syslog::Syslog;
 use watchword_domain_logs::{Logs, Reports};
+use watchword_domain_operations::RestoreReviews;
 use watchword_domain_operations::cluster::declaration::DeclaredNode;
 use watchword_domain_operations::{Backups, Certificates, ClusterSettings, Nodes, Providers};
 use watchword_domain_provisioning::sync::Synchroniser;
@@ -152,6 +153,7 @@ provide! {
     Directories, Sources in sources, Scim in scim,
     Logs, Reports,
     Nodes, Backups in backups, Providers, ClusterSettings, Certificates in certificates,
+    RestoreReviews,
 }
 
 impl Provides<service::Overall> for Admin {

@@ -11,6 +11,7 @@ use watchword_domain_operations::cluster::api_port::api_listener;
 use watchword_domain_operations::cluster::lease::view::leases;
 use watchword_domain_operations::cluster::radius_ports::radius_listeners;
 use watchword_domain_operations::cluster::status::{certificate, replica_status};
+use watchword_domain_operations::restore_review;
 
 use crate::{Admin, Dispatcher};
 
@@ -22,6 +23,7 @@ impl Handler<api::ShowStatus> for Dispatcher {
         let state = admin.cluster.state();
         Ok(StatusView {
             gateway_risks: gateway::risks(&state, None),
+            restore_review: restore_review::alert(&state).map(|alert| alert.text),
             drill: running_drill(&state),
             ..admin.status()
         })

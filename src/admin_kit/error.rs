@@ -237,6 +237,7 @@ fn refusal_code(refusal: &Refusal) -> Option<ProblemCode> {
         Refusal::LastMethod => ProblemCode::LastMethod,
         Refusal::FeatureDisabled(_) => ProblemCode::UpgradeNotFinished,
         Refusal::NotOffered => ProblemCode::NotOffered,
+        Refusal::EnrolmentAwaitsReview => ProblemCode::InvitationRequired,
         Refusal::PortalClosed => ProblemCode::PortalClosed,
         Refusal::DeviceUnknown => ProblemCode::MethodNotFound,
         Refusal::DeviceTaken => ProblemCode::TokenAssigned,

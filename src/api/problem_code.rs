@@ -42,6 +42,7 @@ problem_codes! {
     Overloaded = "overloaded": "The node is overloaded. Retry later.";
     DirectoryUnavailable = "directory_unavailable": "A directory did not respond.";
     NotOffered = "not_offered": "This self-service option is not enabled for the user.";
+    InvitationRequired = "invitation_required": "Until a restore is reviewed, adding a method requires a new invitation.";
     PortalClosed = "portal_closed": "Portal access is disabled for this user.";
     TooManyChanges = "too_many_changes": "The user made too many account changes. Retry later.";
     MethodNotFound = "method_not_found": "The method does not exist.";

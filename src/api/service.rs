@@ -30,6 +30,7 @@ services! {
     Recovery,
     Reports,
     RequestLog,
+    RestoreReviews,
     Roles,
     Scim,
     Search,

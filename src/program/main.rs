@@ -96,6 +96,9 @@ enum Command {
     Remove(cluster::members::RemoveMemberArgs),
     /// Replace a failed node
     Replace(cluster::members::ReplaceArgs),
+    /// Review what a restore or recovery may have lost, and end its holds
+    #[command(subcommand)]
+    RestoreReview(cluster::restore_review::RestoreReviewCommand),
     /// Recover the cluster from this node after loss of quorum
     #[command(mut_args = hide_api_flags)]
     Recover(host::recover::RecoverArgs),
@@ -258,6 +261,7 @@ fn run(command: Command) -> Done {
         Command::Members(args) => cluster::members::members(&args),
         Command::Site(command) => cluster::site::run(command),
         Command::Token(command) => cluster::join_tokens::run(command),
+        Command::RestoreReview(command) => cluster::restore_review::run(command),
         Command::Clock(args) => cluster::clock::run(&args),
         Command::Transfer(args) => cluster::members::transfer(&args),
         Command::Drain(args) => cluster::members::drain(&args),

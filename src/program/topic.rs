@@ -50,7 +50,15 @@ const TOPICS: &[Topic] = &[
     },
     Topic {
         heading: "Backup and recovery",
-        commands: &["backup", "backup-schedule", "verify", "restore", "recover", "console-code"],
+        commands: &[
+            "backup",
+            "backup-schedule",
+            "verify",
+            "restore",
+            "recover",
+            "restore-review",
+            "console-code",
+        ],
     },
     Topic { heading: "Tools", commands: &["test", "phone", "bench", "log", "completions", "man"] },
 ];

@@ -96,6 +96,7 @@ fn text_for(problem: &Problem) -> Option<&'static str> {
             english("This is your only sign-in method. Replace it, or report it as lost.")
         }
         NotOffered => english("Your organisation does not offer this option."),
+        InvitationRequired => english("Ask your help desk for an invitation."),
         PortalClosed => {
             english("This site is not available for your account. Contact your help desk.")
         }

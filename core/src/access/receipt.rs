@@ -131,6 +131,12 @@ impl Receipts {
         }
     }
 
+    /// Drops the receipts without an answer. A lost entry may have made their change, and a copy would draw
+    /// the same secrets again, although they may have been used or revoked since.
+    pub(crate) fn forget_unanswered(&mut self) {
+        self.table.retain(|receipt| receipt.answer != KeptAnswer::Missing);
+    }
+
     /// Drops the answers that show `user`. The receipts stay, so that no copy adds the person again.
     pub(crate) fn erase(&mut self, user: UserId) {
         for receipt in self.table.clone().iter() {

@@ -140,7 +140,27 @@ impl State {
         permission: Permission,
         about: Option<UserId>,
     ) -> Result<(), Refusal> {
-        let reach = self.reach(actor, permission)?;
+        self.check_within(Self::reach, actor, permission, about)
+    }
+
+    /// The same, as if nothing were held for the review of a gap. That hold takes no right away for good.
+    pub(super) fn check_granted(
+        &self,
+        actor: &Actor,
+        permission: Permission,
+        about: Option<UserId>,
+    ) -> Result<(), Refusal> {
+        self.check_within(Self::granted_reach, actor, permission, about)
+    }
+
+    fn check_within(
+        &self,
+        reach_of: fn(&Self, &Actor, Permission) -> Result<UserScope, Refusal>,
+        actor: &Actor,
+        permission: Permission,
+        about: Option<UserId>,
+    ) -> Result<(), Refusal> {
+        let reach = reach_of(self, actor, permission)?;
         if !reach.covers(about.and_then(|user| self.user(user)).map(Arc::as_ref)) {
             return Err(Refusal::NotPermitted(permission));
         }
@@ -150,7 +170,7 @@ impl State {
         let is_limited = !matches!(actor, Actor::Node(_) | Actor::Local { .. });
         let changes = !permission.only_shows() && permission != Permission::LogUsersIn;
         if is_limited && touches && changes && permission != Permission::EditAdministrators {
-            return self.check_permission(actor, Permission::EditAdministrators, None);
+            return self.check_within(reach_of, actor, Permission::EditAdministrators, None);
         }
         Ok(())
     }
@@ -168,6 +188,12 @@ impl State {
     /// # Errors
     /// When there are none.
     pub fn reach(&self, actor: &Actor, permission: Permission) -> Result<UserScope, Refusal> {
+        let reach = self.granted_reach(actor, permission)?;
+        self.check_review_hold(actor, permission)?;
+        Ok(reach)
+    }
+
+    fn granted_reach(&self, actor: &Actor, permission: Permission) -> Result<UserScope, Refusal> {
         let person = |id| {
             self.check_admitted(id)?;
             if self.has_suspended_roles(id) {

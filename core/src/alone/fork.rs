@@ -109,7 +109,7 @@ impl State {
     pub fn decider_id(&self) -> ClusterId {
         match &self.fork {
             Some(fork) => fork.id,
-            None => self.nodes.cluster(),
+            None => self.gap_state.decider.unwrap_or_else(|| self.nodes.cluster()),
         }
     }
 

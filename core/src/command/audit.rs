@@ -129,6 +129,8 @@ pub(super) enum Target {
     Drill(u64),
     GatewaySessions(UserId),
     HeldSessions(ClientId),
+    /// The applications whose legacy MFA servers are asked.
+    LegacyServers,
     /// The cluster's certificate, and how it is renewed.
     Https,
     /// Something of which there is one: the feature level, the data key, the time.
@@ -244,6 +246,7 @@ impl Subject {
             | Target::ScimGroup(..)
             | Target::Drill(_)
             | Target::GatewaySessions(_)
+            | Target::LegacyServers
             | Target::Https
             | Target::Cluster => {}
         }
@@ -449,6 +452,10 @@ impl Subject {
             }
             Target::HeldSessions(client) => {
                 fields.add_texts("waiting", [state.held_sessions(*client).count()]);
+            }
+            Target::LegacyServers => {
+                let asked = state.old_servers().filter(|(_, old)| old.is_asked(state.time));
+                fields.add_texts("legacy_servers", asked.map(|(client, _)| &client.name));
             }
             Target::Https => {
                 let https = state.https();

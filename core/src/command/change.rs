@@ -7,7 +7,9 @@
 use smol_str::SmolStr;
 
 use super::audit::{Audited, Reset};
-use super::{Applied, Apply, ChangeUser, Command, Moment, Refusal, Revert, UserChange};
+use super::{
+    Applied, Apply, ChangeUser, Command, FinishReview, Moment, Refusal, Revert, UserChange,
+};
 use crate::access::actor::Actor;
 use crate::access::idempotency::RequestStatus;
 use crate::access::revocation::Issuer;
@@ -62,6 +64,7 @@ impl Apply<Applied> for Change {
         }
         let applied = match &*self.command {
             Command::Revert(revert) => self.revert(state, at, revert)?,
+            Command::FinishReview(finish) => self.finish_review(state, at, finish)?,
             command if self.origin == ChangeOrigin::Manual => {
                 self.make(state, at, command, None)?
             }
@@ -114,6 +117,24 @@ impl Change {
         }
         if next.history.next == state.history.next {
             return Err(Refusal::ChangedMeanwhile);
+        }
+        *state = next;
+        Ok(Applied::Done)
+    }
+
+    /// Makes the ordinary changes that `finish` stands for, and then `finish` itself: all or none.
+    fn finish_review(
+        &self,
+        state: &mut State,
+        at: Moment,
+        finish: &FinishReview,
+    ) -> Result<Applied, Refusal> {
+        let mut next = state.clone();
+        for command in finish.changes(state).iter().chain([&*self.command]) {
+            let applied = self.make(&mut next, at, command, None)?;
+            if applied != Applied::Done {
+                return Ok(applied);
+            }
         }
         *state = next;
         Ok(Applied::Done)

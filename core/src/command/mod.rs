@@ -71,7 +71,9 @@ mod cluster {
     pub(super) mod create_token;
     pub(super) mod edit_node;
     pub(super) mod enable_feature;
+    pub(super) mod finish_review;
     pub(super) mod found;
+    pub(super) mod name_reviewer;
     pub(super) mod note_alerts;
     pub(super) mod note_backup;
     pub(super) mod note_download;
@@ -409,6 +411,8 @@ commands! {
         cluster::create_token::CreateToken => Manual(CheckNodes),
         cluster::edit_node::EditNode => Manual(CheckNodes),
         cluster::enable_feature::EnableFeature => Manual(Permanent),
+        cluster::finish_review::FinishReview => Manual(Compare),
+        cluster::name_reviewer::NameReviewer => Manual(Compare),
         cluster::note_download::NoteDownload => Manual(ReplaceAllSecrets),
         cluster::remove_node::RemoveNode => Manual(CheckNodes),
         cluster::retire_keys::RetireKeys => NoEffect,

@@ -355,6 +355,21 @@ pub enum Refusal {
          it over, or replace it"
     )]
     KeyHeld,
+    /// The actor's roles are held after a long gap.
+    #[error("your administrator role is on hold until an owner has reviewed the restore")]
+    RolesAwaitReview,
+    /// The same for an API key.
+    #[error("this API key is on hold until an owner has reviewed the restore")]
+    KeyAwaitsReview,
+    /// The same for adding a method.
+    #[error("until an owner has reviewed the restore, adding a method requires a new invitation")]
+    EnrolmentAwaitsReview,
+    /// No long gap waits for its review.
+    #[error("no restore needs a review")]
+    NoOpenReview,
+    /// Only an owner can review a gap.
+    #[error("{0} is not an owner; assign that role first, or name another user")]
+    ReviewerNotOwner(Arc<str>),
     /// The actor is no administrator, or is disabled, blocked or locked.
     #[error("this action requires an administrator who is allowed to sign in")]
     NoAdministrator,

@@ -245,6 +245,9 @@ rules! {
         // Backups.
         /// Backups are on by default, hold the exact state, and have a journal.
         backs_up_continuously,
+        // Gaps.
+        /// Only a long gap stops a legacy MFA server, and only until its review: see [`crate::gap`].
+        reviews_gaps,
 
         // Upgrades.
         /// The owners get the notices of sensitive changes until somebody names recipients.

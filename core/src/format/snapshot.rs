@@ -16,6 +16,7 @@ use crate::access::Accesses;
 use crate::access::idempotency::Requests;
 use crate::client::index::ClientIndex;
 use crate::expiring::{Expiring, ExpiringTable, Index};
+use crate::gap::GapState;
 use crate::history::History;
 use crate::history::event::Events;
 use crate::login::attempt::Attempts;
@@ -149,9 +150,13 @@ parts! { |state, side|
     6.. in state.restrictions => former_ends where [times: "administrators choose the dates"];
     6.. => unconfirmed;
     6.. in state.backups => was_stopped;
+    6.. in state.gap_state => closed where [times: GapState::correct_time, text], unconfirmed;
+    6.. in state.gap_state => decider, first_attempt, unsynced_tokens;
+    6.. in state.gap_state => totp_fence where [times: State::lower_totp_fence];
+    6.. in state.gap_state => review where [times: GapState::correct_time];
 
     // The fields that no row above stores as a whole.
-    in_parts: receipts, sources, backups, leases, application_names, groups, transactions, gateways,
+    in_parts: gap_state, receipts, sources, backups, leases, application_names, groups, transactions, gateways,
         deleted, totals, privileges, campaigns, fingerprints, restrictions;
     derived: client_index, user_names, names, respelled, serials, next_expiry;
     never_stored: fork;

@@ -12,8 +12,8 @@ use crate::campaign::outreach::NewCode;
 use crate::client::{LdapClient, SamlClient};
 use crate::command::{
     AppliedRecord, Change, ChangeOrigin, Command, DecideLinks, DiscardToken, EndOtherSessions,
-    FingerprintedSecret, NoteFingerprints, NoteKeyOwners, Refusal, RequestInvitation, TakeOverKey,
-    Transaction, UseKey, UserChange,
+    FingerprintedSecret, FinishReview, NameReviewer, NoteFingerprints, NoteKeyOwners, Refusal,
+    RequestInvitation, TakeOverKey, Transaction, UseKey, UserChange,
 };
 use crate::command::{
     CloseGap, ConfirmRecoveryKey, NoteBackup, NoteJournal, ScheduleBackups, StartBackups,
@@ -21,9 +21,11 @@ use crate::command::{
 use crate::data_key::Secret;
 use crate::fingerprint::{FormerToken, SecretFingerprint};
 use crate::format::layout::{additions, layouts};
-use crate::gap::{Gap, GapCause};
+use crate::gap::review::{Review, ReviewItem};
+use crate::gap::{Gap, GapCause, GapState, TotpFence};
 use crate::gateway::{AccountingEvent, GatewaySession};
-use crate::id::{AccessId, DeviceId, GroupId, ObjectId, SourceId, UserId};
+use crate::id::{AccessId, ClientId, DeviceId, GroupId, ObjectId, SourceId, UserId};
+use crate::login::attempt::Reason;
 use crate::node::NodeId;
 use crate::persistent_map::OrdMap;
 use crate::sealed::Sealed;
@@ -53,6 +55,8 @@ additions! { V6:
         401 => NoteJournal(NoteJournal),
         402 => ConfirmRecoveryKey(ConfirmRecoveryKey),
         403 => CloseGap(CloseGap),
+        411 => NameReviewer(NameReviewer),
+        412 => FinishReview(FinishReview),
     }
 
     enum Presence {
@@ -100,6 +104,15 @@ additions! { V6:
         323 => ClientSecretRevoked,
         324 => ImportRestricted(Arc<str>) where [text],
         380 => KeyHeld,
+        410 => RolesAwaitReview,
+        411 => KeyAwaitsReview,
+        412 => EnrolmentAwaitsReview,
+        413 => NoOpenReview,
+        414 => ReviewerNotOwner(Arc<str>) where [text],
+    }
+
+    enum Reason {
+        410 => AwaitingSync,
     }
 
     struct UseKey {
@@ -167,6 +180,37 @@ layouts! { V6:
         source: SourceId,
         pairs: Vec<(UserId, ObjectId)>,
         decision: LinkDecision,
+    }
+
+    struct TotpFence {
+        stop: Timestamp where [times: State::lower_totp_fence],
+        window_steps: u64,
+        drift_steps_max: u64,
+    }
+
+    struct Review {
+        earlier_gaps: u64,
+        owner: Option<UserId>,
+        keys: OrdMap<[u8; 32], Option<Timestamp>> where [times: Review::correct_time],
+        last_seen: OrdMap<UserId, Timestamp> where [times: Review::correct_time],
+        signed_in: OrdMap<UserId, Timestamp> where [times: Review::correct_time],
+        syncing_since: Option<Timestamp> where [times: Review::correct_time],
+    }
+
+    enum ReviewItem {
+        0 => LegacyServer(ClientId),
+        1 => UserRoles(UserId),
+        2 => GroupRoles(GroupId),
+        3 => Key(AccessId),
+    }
+
+    struct NameReviewer {
+        user: UserId,
+    }
+
+    struct FinishReview {
+        version: u64,
+        keep: Vec<ReviewItem>,
     }
 
     struct SecretFingerprint([u8; 16])
@@ -256,14 +300,14 @@ layouts! { V6:
 
     struct CloseGap {
         node: NodeId,
-        gap: Gap where [times: "the state does not keep it", text],
+        gap: Gap where [times: GapState::correct_time, text],
     }
 
     struct Gap {
         cause: GapCause,
-        last_known: Timestamp where [times: "the state does not keep it"],
-        stopped_at: Option<Timestamp> where [times: "the state does not keep it"],
-        noticed: Timestamp where [times: "the state does not keep it"],
+        last_known: Timestamp where [times: GapState::correct_time],
+        stopped_at: Option<Timestamp> where [times: GapState::correct_time],
+        noticed: Timestamp where [times: GapState::correct_time],
         doubts: Vec<Arc<str>> where [text],
         source: Arc<str> where [text],
     }

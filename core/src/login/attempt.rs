@@ -476,6 +476,9 @@ pub enum Reason {
     /// Too many names have failed from this address. A node says so by itself, without an entry.
     #[error("address throttled")]
     Throttled,
+    /// After a long [gap](crate::gap), the user's directory has not been synced yet.
+    #[error("waiting for the directory sync after a restore")]
+    AwaitingSync,
 }
 
 impl Reason {

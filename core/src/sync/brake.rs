@@ -34,7 +34,8 @@ impl State {
         now: Timestamp,
     ) -> bool {
         if self.narrows_at_once() {
-            return u32::try_from(leavers).unwrap_or(u32::MAX) > source.leaver_limit;
+            return u32::try_from(leavers).unwrap_or(u32::MAX) > source.leaver_limit
+                && !self.has_unsynced_long_gap(id);
         }
         self.brake_holds(id, source, leavers, now)
     }

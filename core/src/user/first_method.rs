@@ -67,7 +67,7 @@ impl State {
             || self.is_enrolment_network(asker, user, place);
         is_open
             && self.grants(id).is_empty()
-            && !policy::has_portal_code(self, asker, id, self.time)
+            && !policy::needs_portal_code(self, asker, id, self.time)
     }
 
     /// Whether `user`, who has never enrolled, comes to the portal from one of the `enrolment.networks`.
@@ -86,8 +86,10 @@ impl State {
 
     /// Whether the portal can email an invitation to `id`. It never does for an administrator, or for a user
     /// who has had a method: the mailbox often has the same password, and must not replace a lost method.
+    /// During the review of a gap, anybody may have had one.
     pub fn may_request_invitation(&self, id: UserId) -> bool {
         self.rules().guards_first_method
+            && !self.is_under_review()
             && self.gets_campaign_code(id)
             && self.is_admitted(id)
             && self.user(id).is_some_and(|user| !user.profile.mail.is_empty())

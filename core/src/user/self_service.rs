@@ -133,6 +133,9 @@ impl SelfService {
         if self.needs != Needs::Session && state.is_limited(session) {
             return Err(Refusal::OwnFactorNeeded);
         }
+        if let Some(offer) = self.offer.filter(|_| self.needs != Needs::Session) {
+            state.check_enrolment_hold(offer, session)?;
+        }
         let is_enough = match self.needs {
             Needs::Session => true,
             Needs::Second => state.has_shown(access),

@@ -18,6 +18,7 @@ mod evidence;
 mod external_server;
 mod fingerprint;
 mod format;
+mod gap;
 mod gateway;
 mod group;
 mod history;

@@ -40,6 +40,7 @@ use watchword_domain_operations::cluster::upgrade_schedule::Schedule;
 use watchword_domain_operations::cluster::{readiness, site};
 use watchword_domain_operations::https::eap::expiry_alert;
 use watchword_domain_operations::https::view::renewal_alert;
+use watchword_domain_operations::restore_review;
 use watchword_domain_provisioning::sync::alert::alerts_of_sources;
 use watchword_domain_users::recovery::approval;
 
@@ -80,6 +81,7 @@ impl Admin {
         alerts.retain(|alert| sees_nodes || alert.kind.stops_logins());
         let reach = state.reach(&self.context.actor, api::ListAlerts::NEEDS)?;
         let now = clock::now().max(state.time());
+        alerts.extend(restore_review::alert(&state));
         alerts.extend(approval::alerts(&state, &reach, now));
         if state.check_some(&self.context.actor, api::ListSources::NEEDS).is_ok() {
             alerts.extend(alerts_of_sources(&state, now));

@@ -2,6 +2,7 @@
 
 pub mod attempt;
 pub mod audit;
+pub mod gap;
 pub mod refusal_advice;
 pub mod statistics;
 pub mod user_records;

@@ -76,7 +76,9 @@ pub fn for_user(reason: Reason) -> LoginAdvice {
         Declined => LoginAdvice::Declined,
         TextLost | PhoneWrongKeys => LoginAdvice::Unreached,
         _ if reason.is_unreached() => LoginAdvice::Unreached,
-        PasscodeLocked | PasswordLocked | TooManyQuestions | Throttled => LoginAdvice::Wait,
+        PasscodeLocked | PasswordLocked | TooManyQuestions | Throttled | AwaitingSync => {
+            LoginAdvice::Wait
+        }
         // The portal may add somebody whom a directory knows.
         UserUnknown | DeviceMissing | FactorNotAllowed => LoginAdvice::Enrol,
         _ => LoginAdvice::HelpDesk,
@@ -171,8 +173,12 @@ fn advice(reason: Reason) -> &'static str {
             "Each passcode can be used only once. Ask the user to wait for the next passcode."
         }
         NotItsTurn => {
-            "The passcode cannot be used because a site is disconnected or its deputy node is \
-             down. Ask the user to wait for the next passcode and try again."
+            "A site is disconnected, its deputy node is down, or a counter-based token needs two \
+             consecutive passcodes after a restore. Ask the user to try again with the next passcode."
+        }
+        AwaitingSync => {
+            "After a restore, directory users wait for the first sync, five minutes at most. Ask \
+             the user to try again."
         }
         NeedsCluster => {
             "The site was disconnected. Until it reconnects, only the Watchword app, time-based \

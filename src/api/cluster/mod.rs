@@ -7,6 +7,7 @@ pub(crate) mod lease;
 pub(crate) mod lease_wording;
 pub(crate) mod maintenance;
 pub(crate) mod member;
+pub(crate) mod restore_review;
 pub(crate) mod site;
 pub(crate) mod status;
 pub(crate) mod upgrade_effect;

@@ -164,6 +164,9 @@ pub struct StatusView {
     /// The sites or nodes on which some gateways depend. Only `GET /status` has this.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gateway_risks: Vec<crate::GatewayRisk>,
+    /// What is on hold after a restore, until the review is finished. Only `GET /status` has this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restore_review: Option<String>,
     /// The failover drill that runs. Only `GET /status` has this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub drill: Option<crate::DrillView>,

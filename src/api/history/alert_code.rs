@@ -94,6 +94,7 @@ alert_codes! {
     UserLinkPending = "user_link_pending", Sync: "Returning users require confirmation";
     InvitationsNotSent = "invitations_not_sent", Invitations: "Invitations not sent";
     SyncNeededAfterRestore = "sync_needed_after_restore", Restore: "Sync required after restore";
+    RestoreNeedsReview = "restore_needs_review", Restore: "Restore needs a review";
     SiteOffline = "site_offline", Alone: "Site in offline mode";
     DeputyUnavailable = "deputy_unavailable", Deputy: "Offline mode unavailable";
     PasscodesRestricted = "passcodes_restricted", Codes: "Passcodes restricted";

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::operation::operations;
 use crate::wire::Json;
-use crate::{DrillView, IntegrityView, PeriodReport};
+use crate::{DrillView, IntegrityView, PeriodReport, RestoreGap};
 
 operations! {
     tag: "Reports";
@@ -39,6 +39,10 @@ pub struct EvidenceReport {
     pub generated: String,
     /// The period with its sign-ins and coverage.
     pub usage: PeriodReport,
+    /// The times of the period whose sign-ins and changes a restore or a recovery may have lost. No list is
+    /// complete for these.
+    #[serde(default)]
+    pub gaps: Vec<RestoreGap>,
     /// Each role that somebody had during the period.
     pub administrators: Vec<TenureView>,
     /// Each exemption of a user, and each rule by which an application asked for no second factor.

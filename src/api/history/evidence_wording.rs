@@ -2,7 +2,7 @@
 
 use watchword_base::output::csv::Cell;
 
-use crate::{EvidenceReport, TenureView};
+use crate::{EvidenceReport, RestoreGap, TenureView};
 
 /// One part of the report.
 pub struct EvidenceSection {
@@ -112,7 +112,7 @@ impl EvidenceReport {
     /// Its sections, in order.
     pub fn sections(&self) -> Vec<EvidenceSection> {
         let note = |since: &Option<String>| {
-            since.as_ref().map(|time| format!("There is no data before {time}."))
+            self.with_gaps(since.as_ref().map(|time| format!("There is no data before {time}.")))
         };
         let list = |title, columns, all: &[TenureView], note: Option<String>| EvidenceSection {
             title,
@@ -124,7 +124,7 @@ impl EvidenceReport {
         let register = note(&self.tenures_complete_since);
         let log = note(&self.audit_complete_since);
         let granted = ["User", "Reason", "Granted by", "Granted", "Valid at most until", ""];
-        vec![
+        let sections = [
             self.sign_ins(),
             self.coverage(),
             list(
@@ -143,7 +143,8 @@ impl EvidenceReport {
             list("Temporary access passes", granted, &self.access_passes, log),
             self.drills(),
             self.logs(),
-        ]
+        ];
+        self.restores().into_iter().chain(sections).collect()
     }
 
     /// The whole report, with its notes.
@@ -164,6 +165,36 @@ impl EvidenceReport {
             );
         }
         rows
+    }
+
+    /// `note`, and what may be missing because of a restore.
+    fn with_gaps(&self, note: Option<String>) -> Option<String> {
+        let notes: Vec<_> =
+            note.into_iter().chain(self.gaps.iter().map(RestoreGap::warning)).collect();
+        if notes.is_empty() { None } else { Some(notes.join(" ")) }
+    }
+
+    /// `None`: there was no restore.
+    fn restores(&self) -> Option<EvidenceSection> {
+        if self.gaps.is_empty() {
+            return None;
+        }
+        let row = |gap: &RestoreGap| EvidenceRow {
+            name: gap.cause_name().to_owned(),
+            detail: [std::slice::from_ref(&gap.source), &gap.doubts].concat().join("; "),
+            since: gap.from.clone(),
+            until: gap.until.clone(),
+            ..EvidenceRow::default()
+        };
+        Some(EvidenceSection {
+            title: "Gaps in the data",
+            note: Some(
+                "Sign-ins and changes of these times may be missing from this report.".into(),
+            ),
+            otherwise: "",
+            columns: ["Cause", "Source", "", "From", "Until", ""],
+            rows: self.gaps.iter().map(row).collect(),
+        })
     }
 
     fn sign_ins(&self) -> EvidenceSection {
@@ -201,7 +232,7 @@ impl EvidenceReport {
         });
         EvidenceSection {
             title: "MFA coverage at the end of the period",
-            note: None,
+            note: self.with_gaps(None),
             otherwise: "There is no data for this period.",
             columns: ["Strongest method", "Share", "", "", "", "Enabled users"],
             rows: rows.collect(),
@@ -218,7 +249,7 @@ impl EvidenceReport {
         });
         EvidenceSection {
             title: "Failover drills",
-            note: None,
+            note: self.with_gaps(None),
             otherwise: "None recorded.",
             columns: ["Silenced", "Result", "", "From", "Until", ""],
             rows: rows.collect(),
@@ -245,8 +276,10 @@ impl EvidenceReport {
         };
         EvidenceSection {
             title: "Log verification",
-            note: (found.missing > 0)
-                .then(|| format!("This node is still fetching {} records.", found.missing)),
+            note: self.with_gaps(
+                (found.missing > 0)
+                    .then(|| format!("This node is still fetching {} records.", found.missing)),
+            ),
             otherwise: "",
             columns: ["Check", "Result", "", "", "", ""],
             rows: vec![

@@ -117,6 +117,7 @@ reason_codes! {
         Reason::UserDisabled => UserDisabled = "user_disabled": "User disabled",
         Reason::UserBlocked => UserBlocked = "user_blocked": "User blocked",
         Reason::Inactive => Inactive = "user_inactive": "Disabled for inactivity",
+        Reason::AwaitingSync => AwaitingSync = "awaiting_sync": "Waiting for sync after a restore",
         Reason::PasswordLocked => PasswordLockout = "password_lockout": "Locked out (incorrect passwords)",
         Reason::PasscodeLocked => PasscodeLockout = "passcode_lockout": "Locked out (failed MFA attempts)",
     }

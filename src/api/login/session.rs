@@ -221,6 +221,9 @@ pub struct CallerView {
     /// directory password and an SMS or a voice call.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub needs_stronger_method: bool,
+    /// Whether the caller's roles are on hold until a restore is reviewed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub roles_on_hold: bool,
     /// The current date in the organisation's time zone, such as `2027-01-31`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub today: String,

@@ -333,7 +333,8 @@ fn match_device(
             best
         }
         Oath::Hotp(token) => {
-            let window = context.settings.hotp_look_ahead();
+            let unsynced = context.unsynced_tokens.iter().find(|(id, _)| *id == device);
+            let window = unsynced.map_or_else(|| context.settings.hotp_look_ahead(), |it| it.1);
             match hotp::find(generator, passcode, token.next_counter, window) {
                 Some(counter) => PasscodeMatch::Fresh { device, moving_factor: counter },
                 None if hotp::is_used(generator, passcode, token.next_counter, window) => {

@@ -269,6 +269,7 @@ fn follows_prompt(attempt: &Attempt, prompted: Timestamp) -> bool {
         | NotInGroup
         | NetworkDenied
         | AccountEnded
+        | AwaitingSync
         | Declined
         | FraudReported
         | NumberWrong

@@ -73,6 +73,8 @@ pub(crate) struct LoginContext<'a> {
     pub(crate) app_tokens: Vec<(DeviceId, Arc<Device>)>,
     /// The tokens and moving factors of accepted passcodes that the client may send again.
     pub(crate) stored_passcodes: Vec<(DeviceId, u64)>,
+    /// The HOTP tokens that need two consecutive passcodes after a gap, each with its window.
+    pub(crate) unsynced_tokens: Vec<(DeviceId, u64)>,
     /// Whether nothing replaces the second factor at this client.
     pub(crate) needs_second: bool,
     /// Whether the user signs in at the nodes' own pages.
@@ -139,6 +141,8 @@ impl<'a> UserLookup<'a> {
                 stored_passcodes.extend(stored.map(|&moving_factor| (token, moving_factor)));
             }
         }
+        let unsynced_tokens = devices.iter().filter(|(id, _)| state.needs_two_passcodes(*id));
+        let unsynced_tokens = unsynced_tokens.map(|&(id, _)| (id, state.hotp_window(id))).collect();
         let has_phone = devices.iter().any(|(_, device)| device.phone().is_some());
         let providers = if has_phone { state.providers() } else { Vec::new() };
         let provider_media = providers.iter().map(|(_, provider)| provider.fields.gateway.medium());
@@ -177,6 +181,7 @@ impl<'a> UserLookup<'a> {
             devices,
             app_tokens,
             stored_passcodes,
+            unsynced_tokens,
             needs_second: policy::needs_second(state, request.asker),
             sources,
             directories: directories(state, sources),

@@ -8,6 +8,7 @@ pub mod https;
 pub mod provider;
 mod public_url;
 mod recording;
+pub mod restore_review;
 pub mod saved_logs;
 pub mod setting;
 
@@ -24,6 +25,9 @@ pub struct Backups {
 
 /// Providers of SMS, calls and email, and the recordings for calls.
 pub struct Providers;
+
+/// The review after a restore.
+pub struct RestoreReviews;
 
 /// The replicated settings.
 pub struct ClusterSettings;

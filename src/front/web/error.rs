@@ -279,6 +279,9 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::GroupSynced(_)
         | Refusal::SignInUnknown
         | Refusal::NotOffered
+        | Refusal::EnrolmentAwaitsReview
+        | Refusal::NoOpenReview
+        | Refusal::ReviewerNotOwner(_)
         | Refusal::PortalClosed
         | Refusal::TooManyApps
         | Refusal::LastMethod
@@ -315,6 +318,8 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::NoAdministrator
         | Refusal::OwnFactorNeeded
         | Refusal::KeyHeld
+        | Refusal::RolesAwaitReview
+        | Refusal::KeyAwaitsReview
         | Refusal::OversightNeedsOwner => (StatusCode::FORBIDDEN, "forbidden"),
         Refusal::DeviceMalformed
         | Refusal::RoleNotForGroups(_)

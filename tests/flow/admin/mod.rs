@@ -17,6 +17,7 @@ pub(crate) mod owner;
 mod problems;
 mod records;
 pub(crate) mod repetition;
+mod restore_review;
 mod rights;
 mod security;
 mod settings;

@@ -31,6 +31,7 @@ commands! {
         Revert SyncPeople TakeOverKey UnblockUser
     }
     others {
+        FinishReview NameReviewer
         ActivateApp AddDirectory AddFirstOwner AddGroup AddNote AddOwnerLink AddProvider AddSource
         AddTotals AdmitNode AdvanceDevice AdvanceMeasuredTime AdvanceOrder AnswerChallenge
         ApproveLeavers ApproveRecovery AskForPasskey AssignApplicationName BarImport BeginEnrolment

@@ -15,7 +15,7 @@
 //! | API key | never, but it is [held](super::key_owner) when its owner could no longer make it |
 //! | link for the first owner | it is used or replaced |
 //! | recovery codes | their user gets a first role, and their issuer may not change administrators |
-//! | all but recovery codes | entries may be lost, because of a restore or `recover` |
+//! | all of these | entries may be lost in a [gap](crate::gap) |
 //!
 //! They are removed at that moment, not checked at each use. So none of them comes back when a
 //! block is lifted or a role is given again.
@@ -129,7 +129,9 @@ impl State {
         self.help_calls = OrdMap::default();
         self.nodes.tokens = OrdMap::default();
         self.setup.link = None;
-        self.stop_old_servers();
+        if !self.rules().reviews_gaps {
+            self.stop_old_servers();
+        }
     }
 
     /// Whether everybody may issue what they could in `earlier`, apart from changes of groups.
@@ -239,7 +241,7 @@ impl State {
                 Some(Holder::Person { .. }) | None => return false,
             },
         };
-        self.check_permission(&actor, permission, about).is_ok()
+        self.check_granted(&actor, permission, about).is_ok()
     }
 
     fn offers_bypass(&self, user: &User) -> bool {

@@ -137,6 +137,7 @@ impl State {
 
     /// Whether the accepted login `attempt` of `user` has been revoked since.
     pub fn is_revoked(&self, user: UserId, attempt: u64) -> bool {
-        self.revoked_before.get(&user).is_some_and(|first_valid| attempt < *first_valid)
+        attempt < self.gap_state.first_attempt
+            || self.revoked_before.get(&user).is_some_and(|first_valid| attempt < *first_valid)
     }
 }

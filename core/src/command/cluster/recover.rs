@@ -41,7 +41,7 @@ impl Apply for Recover {
         if state.rules().revokes_early {
             state.revoke_all();
             // That has stopped them, and the fronts must read these clients again.
-            if state.old_servers().next().is_some() {
+            if !state.rules().reviews_gaps && state.old_servers().next().is_some() {
                 state.clients_revision = at.index;
             }
         }

@@ -57,6 +57,7 @@ impl Apply for ResyncDevice {
                 totp.last_step = Some(second);
             }
         }
+        state.note_token_synced(id);
         state.enrolments.end_of_device(id);
         Ok(())
     }

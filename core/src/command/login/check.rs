@@ -68,6 +68,7 @@ pub(super) fn decide(
         Finding::Failed(_) if is_asking(state, command) => Err(Stale),
         Finding::Failed(reason) if is_outdated(state, at, command, policy, reason) => Err(Stale),
         Finding::Failed(reason) => refused(reason),
+        Finding::Proven { .. } if awaits_sync(state, at, command) => refused(Reason::AwaitingSync),
         Finding::Proven { second, .. } if needs_cluster(state, second) => {
             refused(Reason::NeedsCluster)
         }
@@ -100,6 +101,11 @@ pub(super) fn decide(
             Ok(check_renewed(state, at, command, policy, (attempt, pin)).into())
         }
     }
+}
+
+/// Whether the user may have left the directory during a gap, and no sync has said so yet.
+fn awaits_sync(state: &State, at: Moment, command: &LoginClaim) -> bool {
+    command.asker.is_login() && command.user.is_some_and(|user| state.awaits_sync(user, at.now))
 }
 
 /// Accepts a login that has `shown` both factors, unless its user must first choose a new password or PIN.

@@ -25,6 +25,12 @@ use crate::user::device::{Kind, Oath};
 
 /// Applies the consequences of a verdict: uses up what the user has shown, and counts failures.
 pub(super) fn settle(state: &mut State, at: Moment, command: &LoginClaim, verdict: Verdict) {
+    if verdict == Verdict::Refused(Reason::NotItsTurn)
+        && let Finding::Proven { second: Proof::Passcode { device, moving_factor }, .. } =
+            command.finding
+    {
+        state.note_first_of_two(device, moving_factor);
+    }
     match command.asker {
         // Nobody has logged in or tried to. Wrong PINs were counted when they came.
         Asker::Event(_) => return,
@@ -257,6 +263,7 @@ fn note_stored_passcode(state: &mut State, at: Moment, command: &LoginClaim) {
 
 /// Uses up a time step or counter, and everything before it.
 fn consume(state: &mut State, at: Moment, device: DeviceId, moving_factor: u64) {
+    state.note_token_synced(device);
     let rule = state.drift_rule();
     let Some(device) = state.token_mut(device) else { return };
     let Some(oath) = device.oath_mut() else { return };

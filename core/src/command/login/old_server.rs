@@ -31,6 +31,9 @@ pub(super) fn check_old_server(
             policy.old_server.is_some_and(|old| old.directory == directory && old.is_asked(at.now));
         first == expected && lasts
     });
-    let counts = is_current && is_asked && state.may_use_old_server(user, &command.username);
+    let counts = is_current
+        && is_asked
+        && !state.is_under_review()
+        && state.may_use_old_server(user, &command.username);
     if counts { Ok(()) } else { Err(Stale) }
 }

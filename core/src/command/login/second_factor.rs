@@ -48,6 +48,12 @@ pub(super) fn check_second(
         Proof::Passcode { device: id, moving_factor } => {
             let token = owned(state, command, policy, state.token_for(command.asker, id));
             match token.and_then(|token| check_passcode(state, at, (id, token), moving_factor)) {
+                Ok(())
+                    if state.is_first_of_two(id, moving_factor)
+                        && !has_two_passcodes(state, at, command, (id, moving_factor)) =>
+                {
+                    Err(Reason::NotItsTurn)
+                }
                 Ok(()) if has_turn(state, at, command, (id, moving_factor))? => {
                     Ok(Acceptance::Passcode(id))
                 }
@@ -101,17 +107,28 @@ fn is_beyond_budget(state: &State, at: Moment, command: &LoginClaim, second: Pro
         return false;
     }
     match second {
-        // Somebody may have seen a passcode that was used, and would have to guess only the next.
-        Proof::Passcode { device, moving_factor } if command.typed == Typed::TwoPasscodes => {
-            let both = state.token_for(command.asker, device).zip(moving_factor.checked_sub(1));
-            both.is_none_or(|(token, first)| {
-                check_passcode(state, at, (device, token), first) == Err(Reason::PasscodeUsed)
-            })
+        Proof::Passcode { device, moving_factor } => {
+            !has_two_passcodes(state, at, command, (device, moving_factor))
         }
-        Proof::Passcode { .. } | Proof::Texted { .. } | Proof::Answered { .. } => true,
+        Proof::Texted { .. } | Proof::Answered { .. } => true,
         Proof::Recovery { device, .. } => state.device(device).is_some_and(|it| it.is_guessable()),
         _ => false,
     }
+}
+
+/// Whether the passcode came with the one before it, and that one is unused. Somebody may have seen a passcode
+/// that was used, and would have to guess only the next.
+fn has_two_passcodes(
+    state: &State,
+    at: Moment,
+    command: &LoginClaim,
+    (device, second): (DeviceId, u64),
+) -> bool {
+    let both = state.token_for(command.asker, device).zip(second.checked_sub(1));
+    command.typed == Typed::TwoPasscodes
+        && both.is_some_and(|(token, first)| {
+            check_passcode(state, at, (device, token), first) != Err(Reason::PasscodeUsed)
+        })
 }
 
 fn verdict(checked: Result<Acceptance, Reason>) -> Verdict {
@@ -125,11 +142,10 @@ fn check_passcode(
     (id, token): (DeviceId, &Device),
     moving_factor: u64,
 ) -> Result<(), Reason> {
-    let settings = &state.settings;
     let (used, in_window) = match token.oath().ok_or(Reason::DeviceRevoked)? {
         Oath::Hotp(hotp) => (
             moving_factor < hotp.next_counter,
-            moving_factor.saturating_sub(hotp.next_counter) < settings.hotp_look_ahead()
+            moving_factor.saturating_sub(hotp.next_counter) < state.hotp_window(id)
                 && moving_factor < u64::MAX,
         ),
         Oath::Totp(totp) => (

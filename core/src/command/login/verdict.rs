@@ -173,6 +173,7 @@ fn record(
 pub(in crate::command) fn store(state: &mut State, attempt: Attempt) -> u64 {
     let keep = state.settings.attempts_kept();
     let number = state.attempts.record(attempt.clone(), keep);
+    state.note_for_review(&attempt);
     state.keep_requirement(number, &attempt);
     state.add_record(Record::Attempt { number, attempt });
     number

@@ -43,6 +43,8 @@ impl Apply for AddFirstOwner {
             return Err(Refusal::OwnersShutOut);
         }
         next.setup.link = None;
+        // Only root makes the link, and a gap ends it.
+        next.name_reviewer(self.user.id);
         next.setup.is_list_shown = Some(true);
         *state = next;
         Ok(())

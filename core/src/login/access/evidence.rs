@@ -104,7 +104,8 @@ impl State {
         evidence: &Evidence,
         now: Timestamp,
     ) -> bool {
-        user.is_none_or(|user| !self.is_revoked(user, evidence.attempt))
+        evidence.attempt >= self.gap_state.first_attempt
+            && user.is_none_or(|user| !self.is_revoked(user, evidence.attempt))
             && self.upholds(user, evidence, now)
     }
 }

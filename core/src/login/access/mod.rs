@@ -245,6 +245,7 @@ impl<'a> Situation<'a> {
             || self.user_exemption(id).is_some()
             || policy::is_invited(self.state, self.asker, id, self.now);
         old.is_asked(self.now)
+            && !self.state.is_under_review()
             && self.state.may_use_old_server(user, presented)
             && !stays_here
             && !self.is_outsider()
@@ -272,7 +273,7 @@ impl<'a> Situation<'a> {
         let exempts = |reason| policy::exempts(Some(&exemptions), user, now, reason);
         let is_unenrolled = (exempts(Exemption::Unenrolled)
             || state.is_enrolment_network(asker, user, place))
-            && !policy::has_portal_code(state, asker, id, now);
+            && !policy::needs_portal_code(state, asker, id, now);
         [
             is_remembered.then_some(Waiver::Remembered),
             browser.copied().map(Waiver::Browser),

@@ -26,7 +26,7 @@ use crate::user::name_index::FullName;
 pub struct OldServer {
     /// A RADIUS directory.
     pub directory: DirectoryId,
-    /// From this time on it lets nobody in. `None`: a restore or `recover` has stopped it.
+    /// From this time on it lets nobody in. `None`: it was stopped after a [gap](crate::gap).
     pub until: Option<Timestamp>,
 }
 

@@ -138,10 +138,12 @@ pub fn is_invited(state: &State, asker: Asker, user: UserId, now: Timestamp) -> 
 }
 
 /// Whether `user` has an invitation or a temporary access pass to show in the portal. Without it, the
-/// password alone would vouch for the first method.
-pub(crate) fn has_portal_code(state: &State, asker: Asker, user: UserId, now: Timestamp) -> bool {
-    is_invited(state, asker, user, now)
-        || (asker == Asker::Client(PORTAL) && state.access_pass(user, now).is_some())
+/// password alone would vouch for the first method. During the review of a gap, everybody needs one.
+pub(crate) fn needs_portal_code(state: &State, asker: Asker, user: UserId, now: Timestamp) -> bool {
+    asker == Asker::Client(PORTAL)
+        && (is_invited(state, asker, user, now)
+            || state.access_pass(user, now).is_some()
+            || state.is_under_review())
 }
 
 /// Returns the user's address, if the client has signed the request that contains it.

@@ -5,8 +5,8 @@ use watchword_core::access::role::Grant;
 use watchword_core::client::{CONSOLE, ClientPolicy, Exemptions, FOR_EVER, FirstFactor, PORTAL};
 use watchword_core::command::{
     AddClient, AddDevice, AddDirectory, ChangeNames, ChangeUser, DeleteUser, EditClient,
-    EditDirectory, Finding, FirstProof, GrantRoles, LoginClaim, OpenSession, Proof, PutClient,
-    Recover, RemoveClient, RemoveDirectory, RevokeDevice, UserChange,
+    EditDirectory, Finding, FinishReview, FirstProof, GrantRoles, LoginClaim, OpenSession, Proof,
+    PutClient, Recover, RemoveClient, RemoveDirectory, RevokeDevice, UserChange,
 };
 use watchword_core::id::ClientId;
 use watchword_core::login::access::old_server::OldServer;
@@ -152,17 +152,34 @@ fn the_former_name_of_a_moved_user_stays_closed_to_the_old_server() {
 }
 
 #[test]
-fn the_old_server_ends_at_its_date_and_with_a_restore_or_a_recovery() {
+fn legacy_server_outlasts_a_short_gap_and_is_held_after_a_long_one() {
     let mut replica = moving();
-    let state = restored_now(replica.state.clone(), replica.now);
-    let mut restored = Replica { state, ..replica.clone() };
-    let mut recovered = replica.clone();
-    done(&mut recovered, Recover { node: 1 });
-    for stopped in [&mut restored, &mut recovered] {
-        assert!(!gets_in(stopped, "bob"));
-        done(stopped, EditClient(vpn(passing_on())));
-        assert!(gets_in(stopped, "bob"));
-    }
+    replica.short_gap();
+    assert!(gets_in(&mut replica, "bob"));
+    replica.long_gap();
+    done(&mut replica, EditClient(vpn(passing_on())));
+    assert!(!gets_in(&mut replica, "bob"));
+    let mut revoked = replica.clone();
+    done(&mut revoked, FinishReview { version: replica.state.review_version(), keep: Vec::new() });
+    assert!(!gets_in(&mut revoked, "bob"));
+    replica.keep_everything();
+    assert!(gets_in(&mut replica, "bob"));
+}
+
+#[test]
+fn recovery_below_level_six_stops_the_legacy_server() {
+    let mut replica = Replica::with_alice_at(5);
+    done(&mut replica, new_user(2, "bob", Vec::new()));
+    done(&mut replica, AddDirectory(put_target(1, "old")));
+    done(&mut replica, AddClient(vpn(passing_on())));
+    assert!(gets_in(&mut replica, "bob"));
+    done(&mut replica, Recover { node: 1 });
+    assert!(!gets_in(&mut replica, "bob"));
+}
+
+#[test]
+fn the_old_server_ends_at_its_date() {
+    let mut replica = moving();
     replica.now = START + HOUR_MS - 1;
     assert!(gets_in(&mut replica, "bob"));
     replica.now += 1;

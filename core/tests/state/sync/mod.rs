@@ -1,5 +1,6 @@
 //! People who come from a source. This file has the builders that the tests share.
 
+mod gap;
 mod groups;
 mod identity;
 mod invitations;

@@ -7,6 +7,7 @@ pub mod drill;
 pub mod gateways;
 pub mod join_tokens;
 pub mod members;
+pub mod restore_review;
 pub mod site;
 pub mod status;
 pub mod upgrade;

@@ -57,6 +57,7 @@ pub fn run(args: &StatusArgs) -> Done {
             ("down", if status.down.is_empty() { "none".to_owned() } else { list(&status.down) }),
             ("fault tolerance", status.failure_tolerance.to_string()),
             ("sites", status.survival.as_ref().map_or("not available yet".to_owned(), sites)),
+            ("restore review", status.restore_review.clone().unwrap_or_default()),
             ("gateways", gateways(status)),
             ("offline mode", alone(&status.alone)),
             (
@@ -96,7 +97,7 @@ pub fn run(args: &StatusArgs) -> Done {
         ];
         // Most clusters have no such row.
         let rows = rows.into_iter().filter(|(name, text)| {
-            !["offline mode", "gateways"].contains(name) || !text.is_empty()
+            !["restore review", "offline mode", "gateways"].contains(name) || !text.is_empty()
         });
         match status.is_witness {
             true => properties(of_witness(status, rows)),

@@ -40,7 +40,7 @@ pub(crate) fn view(state: &State, old: OldServer) -> OldServerView {
     OldServerView {
         directory: directory.to_owned(),
         until: old.until.map(|until| date_text(state, until)),
-        is_asked: old.is_asked(clock::now().max(state.time())),
+        is_asked: old.is_asked(clock::now().max(state.time())) && !state.is_under_review(),
     }
 }
 

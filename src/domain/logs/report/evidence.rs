@@ -5,6 +5,7 @@ use std::ops::{ControlFlow, Range};
 use watchword_admin_kit::application::gap_kind as exception_kind;
 use watchword_admin_kit::gateway::drill_summary;
 use watchword_admin_kit::history::audit::{self, end_before, first_since};
+use watchword_admin_kit::history::gap::gap_view;
 use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, EvidenceReport, Operation, TenureView};
 use watchword_base::clock::rfc3339;
@@ -61,10 +62,15 @@ impl Reporter {
             let views =
                 |all: Vec<&Tenure>| all.into_iter().map(|it| tenure_view(&state, it)).collect();
             let drills = state.gateways().drills.iter().filter(|drill| time.contains(&drill.since));
+            let gaps = state.closed_gaps().iter().filter(|gap| {
+                let lost = gap.period();
+                lost.start < time.end && lost.end >= time.start
+            });
             Ok(EvidenceReport {
                 organisation: state.settings().portal_name().to_string(),
                 generated: rfc3339(now(&state)),
                 usage: Usage::of_all(&cluster, &state)?.with_coverage(true).report(&period, None),
+                gaps: gaps.map(gap_view).collect(),
                 administrators: views(roles),
                 exemptions: views(exemptions),
                 tenures_complete_since: if_late(state.tenures_complete_since()),

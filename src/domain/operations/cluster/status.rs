@@ -87,6 +87,7 @@ pub fn replica_status(cluster: &Cluster, data_dir: Option<&Path>) -> StatusView 
         api: None,
         https: None,
         gateway_risks: Vec::new(),
+        restore_review: None,
         drill: None,
     }
 }

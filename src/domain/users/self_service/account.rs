@@ -428,6 +428,7 @@ pub(crate) fn check_offer(caller: &Caller, state: &State, offer: Offer) -> Resul
     if state.is_limited(holder.session) {
         return Err(Refusal::OwnFactorNeeded.into());
     }
+    state.check_enrolment_hold(offer, holder.session)?;
     if !state.may_change_methods(holder.user, holder.session) {
         return Err(Refusal::SecondFactorNeeded.into());
     }

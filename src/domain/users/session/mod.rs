@@ -141,6 +141,7 @@ impl Handler<api::ShowCaller> for Sessions {
                 caller.context.actor,
                 Actor::Session { session, .. } if state.is_limited(session)
             ),
+            roles_on_hold: caller.context.actor.user().is_some_and(|it| state.has_held_roles(it)),
             today: calendar::date(clock::now(), &state.settings().user_time_zone()),
         })
     }

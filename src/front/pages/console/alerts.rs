@@ -143,6 +143,9 @@ fn destination(alert: &AlertView) -> Destination {
         {
             to("View group", &super::group::page_of(subject), api::ListGroups::NEEDS)
         }
+        Restore if alert.code == Some(api::AlertCode::RestoreNeedsReview) => {
+            to("Review the restore", super::restore_review::PAGE, api::ShowRestoreReview::NEEDS)
+        }
         Sync | Leavers | Restore => Destination::sync_source(subject),
         Invitations => to("View SMTP server", "mail-server", api::ListProviders::NEEDS),
         Provider => to("View providers", "providers", api::ListProviders::NEEDS),

@@ -30,6 +30,7 @@ mod recording;
 mod remedy;
 mod reply;
 mod report;
+mod restore_review;
 mod search;
 mod security;
 mod setting;
@@ -147,6 +148,7 @@ fn routes() -> impl Iterator<Item = Route> {
         recording::routes,
         maintenance::routes,
         backup::routes,
+        restore_review::routes,
         token::routes,
         administrator::routes,
         audit::routes,

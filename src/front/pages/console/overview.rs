@@ -15,7 +15,7 @@ use crate::console::report::usage;
 use crate::console::setup::{self, Guidance};
 use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
-use crate::console::{alerts, campaign, node, people, sign_ins};
+use crate::console::{alerts, campaign, node, people, restore_review, sign_ins};
 
 /// The busiest applications on this page.
 const APPLICATIONS_MAX: usize = 8;
@@ -31,6 +31,9 @@ pub(super) struct Headline {
 }
 
 pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
+    if cx.caller.roles_on_hold {
+        return cx.show(restore_review::held_role());
+    }
     if cx.caller.permissions.is_empty() && !cx.caller.needs_stronger_method {
         let text = "You are signed in, but your account has no administrator role. Ask an owner to assign \
          one under Administrators.";

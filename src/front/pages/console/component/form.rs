@@ -132,6 +132,11 @@ impl Form {
         Self { class: "bulk", tone: "plain", ..self }
     }
 
+    /// The same for a form that is the main action of its page, and stands at its end.
+    pub(crate) fn for_table(self) -> Self {
+        Self { class: "for-table", ..self }
+    }
+
     /// A form below its own preview, which is sent once more with the same secrets.
     pub(crate) fn after_preview(self) -> Self {
         Self { keeps_secrets: true, ..self }

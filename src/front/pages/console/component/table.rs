@@ -117,8 +117,9 @@ pub(crate) struct Cell {
     to: Option<String>,
     /// The name that a box selects for the form `bulk`.
     choice: Option<String>,
-    /// What that box selects, if it is ticked at first.
-    ticked: Option<String>,
+    /// What that box selects, unless its name says so.
+    label: Option<String>,
+    is_ticked: bool,
     actions: Option<Actions>,
     /// Whether it has a button that copies the text.
     is_copyable: bool,
@@ -164,7 +165,12 @@ impl Cell {
 
     /// A box that is ticked at first. `label` says what its `value` stands for.
     pub(crate) fn ticked(value: &str, label: String) -> Self {
-        Self { ticked: Some(label), ..Self::choice(value) }
+        Self::tick(value, label, true)
+    }
+
+    /// The same, ticked or not.
+    pub(crate) fn tick(value: &str, label: String, is_ticked: bool) -> Self {
+        Self { label: Some(label), is_ticked, ..Self::choice(value) }
     }
 
     pub(crate) fn actions(actions: impl IntoIterator<Item = Action>) -> Self {

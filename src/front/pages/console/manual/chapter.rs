@@ -26,6 +26,7 @@ const CHAPTERS: &[(&str, &str)] = &[
     ("audit/revert", "operations/review"),
     ("applications/disconnects", "applications/disconnect"),
     ("backups", "operations/backup"),
+    ("backups/review", "cluster/restore-review"),
     ("campaigns", "users/campaigns"),
     ("certificate", "operations/certificates"),
     ("certificate/eap", "applications/eap"),

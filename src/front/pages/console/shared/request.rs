@@ -23,7 +23,7 @@ use crate::console::shared::form_data::FormData;
 use crate::console::shared::navigation::Navigation;
 use crate::console::shared::route::{GivesAccess, RequiredPermission, ShowsAlerts};
 use crate::console::shared::url::address;
-use crate::console::{CONSOLE_FORM_BYTES_MAX, cut_off, remedy};
+use crate::console::{CONSOLE_FORM_BYTES_MAX, cut_off, remedy, restore_review};
 
 /// So many sites that do not know of a change are named. The sentences must fit into a cookie.
 const UNAWARE_SITES_MAX: usize = 3;
@@ -93,6 +93,9 @@ impl FromRequest<Site> for ConsoleRequest {
         if let Some(RequiredPermission(needs)) = parts.extensions.get()
             && !cx.caller.has(*needs)
         {
+            if cx.caller.roles_on_hold {
+                return Err(cx.render_as(StatusCode::FORBIDDEN, restore_review::held_role()));
+            }
             let permission = needs.name();
             let why = format!(
                 "You do not have access to this page. It requires the {permission} permission."
