@@ -68,9 +68,10 @@ impl HistoryKey {
 /// Lists the keys of a record.
 fn keys(bytes: &[u8], keys: &mut Vec<u64>) {
     let user = match LoginPreview::of(bytes) {
-        Some(login) => login.user,
+        Some(login) => login.user.or_else(|| record::person_in(bytes)),
         None => match read_record(bytes) {
             Some(record::Record::WentOn { user, .. }) => user,
+            Some(record::Record::Attempt { .. }) => record::person_in(bytes),
             other => other.as_ref().and_then(record::Record::person),
         },
     };

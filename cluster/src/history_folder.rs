@@ -121,6 +121,15 @@ pub fn set_aside_archives(data_dir: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(folders)
 }
 
+/// Erases the people whom `history` has erased from the archives that were set aside. Blocks.
+pub(crate) fn erase_in_set_aside(data_dir: &Path, history: &History) -> io::Result<()> {
+    let mut result = Ok(());
+    for folder in set_aside_archives(data_dir)? {
+        result = result.and(Files::Folder(folder).erase_foreign(history));
+    }
+    result.map_err(io::Error::other)
+}
+
 /// Notes that this node has deleted all its files before record `oldest`. Blocks.
 pub(crate) fn note_oldest(data_dir: &Path, oldest: u64) -> io::Result<()> {
     let Some(owner) = Owner::read(data_dir)?.filter(|owner| owner.oldest < oldest) else {

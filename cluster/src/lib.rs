@@ -47,6 +47,7 @@ mod speed;
 mod state_machine;
 mod status;
 mod storage;
+mod store_erasure;
 #[cfg(test)]
 mod tests;
 mod time;

@@ -54,6 +54,7 @@ use crate::runtime::Runtimes;
 use crate::state_machine::StateMachine;
 use crate::status::is_sole_voter;
 use crate::storage::OpenError;
+use crate::store_erasure::StoreErasure;
 use crate::transfer::sealed::receiver::Arriving;
 use crate::transfer::spool::Spool;
 use crate::witness::allow_list::CheckedRoutes;
@@ -331,7 +332,7 @@ impl Cluster {
         let network =
             Network::new(&options, epoch, promises, view.clone()).running_on(runtimes.clone());
         let raft = runtimes
-            .on_raft(Raft::new(node_id, config, network.clone(), log, state_machine))
+            .on_raft(Raft::new(node_id, config, network.clone(), log.clone(), state_machine))
             .await
             .map_err(|panic| OpenError::Raft(panic.to_string()))?
             .map_err(|fatal| OpenError::Raft(fatal.to_string()))?;
@@ -408,6 +409,13 @@ impl Cluster {
             transport
                 .map(|transport| TypeConfig::spawn(discovery::keep(cluster.clone(), transport))),
         );
+        let erasure = StoreErasure {
+            cluster: cluster.clone(),
+            log,
+            data_dir: data_dir.clone(),
+            rewritten: recovered.rewritten,
+        };
+        drop(TypeConfig::spawn(erasure.keep(options.checkpoint)));
         let pace = MembershipTiming { settle: options.settle, checkpoint: options.checkpoint };
         if options.is_witness {
             drop(TypeConfig::spawn(interim::keep(cluster.clone())));

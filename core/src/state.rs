@@ -71,6 +71,7 @@ use crate::user::annotation::Annotations;
 use crate::user::deleted::DeletedUsers;
 use crate::user::device::Device;
 use crate::user::enrolment::Enrolments;
+use crate::user::erasure::ErasureTables;
 use crate::user::import::{Fingerprint, UsedUp};
 use crate::user::name::{NameError, UserName};
 use crate::user::name_index::{FullName, Names};
@@ -155,6 +156,7 @@ pub struct State {
     pub(crate) history: History,
     pub(crate) audit_notices: OrdMap<u64, AuditNotice>,
     pub(crate) deleted: DeletedUsers,
+    pub(crate) erasure: ErasureTables,
     pub(crate) totals: Totals,
     pub(crate) privileges: Privileges,
     pub(crate) campaigns: Campaigns,

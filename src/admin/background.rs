@@ -71,7 +71,9 @@ impl Admin {
                 leader.lead(CertificateRenewal { certificates, caller }).await;
             }
             // Each node does these.
-            BackgroundTask::Jobs => services.jobs.restore().await,
+            BackgroundTask::Jobs => {
+                tokio::join!(services.jobs.restore(), services.jobs.follow_erasures());
+            }
             BackgroundTask::Logouts => send_logouts(self, &services.request_log.logouts).await,
             BackgroundTask::Disconnects => self.disconnector().run(self.stop.clone()).await,
             BackgroundTask::SamlKey => provide_saml_key(self).await,

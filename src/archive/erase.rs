@@ -3,12 +3,12 @@
 //!
 //! The file is written anew and gets its name at the end. So a crash leaves the old one or the new one.
 
-use watchword_core::history::Digest;
 use watchword_core::history::proof::{Erasures, Mark};
 use watchword_core::history::thinning::{THINNED, Thinning};
+use watchword_core::history::{Digest, History};
 
 use crate::files::Files;
-use crate::piece::{self, Piece};
+use crate::piece::{self, Pages, Piece, PieceBytes};
 use crate::read_view::{Part, ReadView};
 use crate::record::{self, Record};
 use crate::{Error, index};
@@ -86,7 +86,7 @@ pub(crate) fn erase(
     mut digest: Digest,
     erasures: &Erasures,
 ) -> Result<(), Error> {
-    let (first, name) = (part.piece.first, part.piece.name());
+    let first = part.piece.first;
     let (mut pages, mut bytes) = (part.open(files, None)?, piece::beginning(first));
     for number in first..pages.end() {
         let record = pages.record(number)?;
@@ -95,12 +95,47 @@ pub(crate) fn erase(
         record::encode(number, kept, &mut bytes);
         digest = digest.after(record.bytes);
     }
+    replace(files, &part.piece, &bytes)
+}
+
+impl Files {
+    /// Erases the people whom `history` has erased from files that were set aside. No archive may have them open.
+    ///
+    /// A damaged file stays as it is. Its error is returned after all others were tried.
+    pub fn erase_foreign(&self, history: &History) -> Result<(), Error> {
+        let mut result = Ok(());
+        for piece in self.pieces()? {
+            result = result.and(self.erase_foreign_piece(&piece, history));
+        }
+        result
+    }
+
+    fn erase_foreign_piece(&self, piece: &Piece, history: &History) -> Result<(), Error> {
+        let content = PieceBytes::of_file(self.open(&piece.name())?)?;
+        let (places, end) = piece::survey(&content)?;
+        let mut pages = Pages::new(content, piece.first, places, end);
+        let mut bytes = piece::beginning(piece.first);
+        let mut has_changed = false;
+        for number in piece.first..pages.end() {
+            let record = pages.record(number)?;
+            let tombstone = history.foreign_tombstone(record.bytes);
+            has_changed |= tombstone.is_some();
+            let kept = Record { bytes: tombstone.as_deref().unwrap_or(record.bytes), ..record };
+            record::encode(number, kept, &mut bytes);
+        }
+        if has_changed { replace(self, piece, &bytes) } else { Ok(()) }
+    }
+}
+
+/// Gives a piece other `bytes`, and removes its index.
+fn replace(files: &Files, piece: &Piece, bytes: &[u8]) -> Result<(), Error> {
+    let name = piece.name();
     // It says whose the records were, and a long tombstone moves those behind it.
-    files.remove(&index::name(first))?;
+    files.remove(&index::name(piece.first))?;
     files.sync_names()?;
     let unfinished = format!("{name}{UNFINISHED}");
     let file = files.create(&unfinished)?;
-    file.write(&bytes, 0)?;
+    file.write(bytes, 0)?;
     file.sync()?;
     files.rename(&unfinished, &name)?;
     files.sync_names()

@@ -85,7 +85,7 @@ impl Files {
     }
 
     /// All pieces, oldest first.
-    fn pieces(&self) -> Result<Vec<Piece>, Error> {
+    pub(crate) fn pieces(&self) -> Result<Vec<Piece>, Error> {
         let mut pieces: Vec<Piece> =
             self.names()?.iter().filter_map(|name| Piece::named(name)).collect();
         pieces.sort_by_key(|piece| piece.first);

@@ -2,8 +2,8 @@
 //!
 //! The thread makes one group of all requests that wait when it looks. It writes the group's blocks
 //! of the log, commits them once, and then tells every waiter. Between the groups it removes old
-//! blocks, and writes the snapshots that the database keeps, in small steps, so that a login never
-//! waits for more than one step. A failed write or sync is final: nobody knows what reached the
+//! blocks, writes the snapshots that the database keeps, and rewrites the database, in small steps, so that
+//! a login never waits for more than one step. A failed write or sync is final: nobody knows what reached the
 //! device, and a second sync could succeed although the kernel has dropped the data. The thread
 //! then refuses everything.
 //!
@@ -29,7 +29,7 @@ use crate::log::medium::{
 };
 use crate::log::write_hook::WriteStep;
 use crate::raft_types::{LogId, TypeConfig};
-use crate::storage::{Reader, Storage};
+use crate::storage::{Reader, Rewrite, RewriteProgress, Storage};
 
 /// Records removed in one step.
 const REMOVED_PER_STEP: usize = 64;
@@ -69,6 +69,7 @@ enum BulkWork {
     Request(StoreRequest),
     RemoveBlocks,
     RemoveChunks { before: u64 },
+    Rewrite { rewrite: Box<Rewrite>, done: ResultSender<()> },
 }
 
 /// A caller that waits until a group is durable.
@@ -217,7 +218,9 @@ impl CommitWorker {
             | StoreRequest::Remember { .. }
             | StoreRequest::Truncate { .. }
             | StoreRequest::Purge { .. } => self.urgent.push_back(request),
-            StoreRequest::PutChunks { .. } | StoreRequest::PutSnapshot { .. } => {
+            StoreRequest::PutChunks { .. }
+            | StoreRequest::PutSnapshot { .. }
+            | StoreRequest::Rewrite { .. } => {
                 self.bulk.push_back(BulkWork::Request(request));
             }
             StoreRequest::Close { done } => {
@@ -306,6 +309,15 @@ impl CommitWorker {
             Some(BulkWork::RemoveChunks { before }) => storage
                 .remove_chunks(before, REMOVED_PER_STEP)?
                 .then_some(BulkWork::RemoveChunks { before }),
+            Some(BulkWork::Rewrite { mut rewrite, done }) => match rewrite.step(storage).await? {
+                RewriteProgress::Copying => Some(BulkWork::Rewrite { rewrite, done }),
+                RewriteProgress::Ended(result) => {
+                    self.reader.follow(storage);
+                    drop(rewrite);
+                    answer(done, result);
+                    None
+                }
+            },
         };
         self.bulk.extend(more);
         Ok(())
@@ -332,6 +344,11 @@ impl CommitWorker {
                 };
                 self.bulk.push_back(BulkWork::RemoveChunks { before: record.generation });
                 self.finish(storage.last(), result)
+            }
+            StoreRequest::Rewrite { mut rewrite, done } => {
+                rewrite.begin(storage).await?;
+                self.bulk.push_back(BulkWork::Rewrite { rewrite, done });
+                Ok(())
             }
             // `sort` has put these elsewhere.
             StoreRequest::Append { .. }

@@ -22,7 +22,7 @@ use crate::log::sidecar::Marks;
 use crate::raft_types::{
     LogId, NodeId, RaftEntry, SnapshotMeta, StoredMembership, TypeConfig, Vote,
 };
-use crate::storage::{Reader, SnapshotWriter};
+use crate::storage::{Reader, Rewrite, SnapshotWriter};
 
 /// The sender for a result. The caller may not wait any more.
 pub(crate) type ResultSender<T> = oneshot::Sender<io::Result<T>>;
@@ -82,6 +82,13 @@ pub(crate) enum StoreRequest {
         /// Told when it is durable.
         done: ResultSender<()>,
     },
+    /// Moves what is still needed into a new database.
+    Rewrite {
+        /// That database.
+        rewrite: Box<Rewrite>,
+        /// Told when it has taken the old one's place. After an error the store may still work.
+        done: ResultSender<()>,
+    },
     /// Finishes what was asked before and closes the store.
     Close {
         /// Told when it is closed.
@@ -101,6 +108,7 @@ impl StoreRequest {
             | Self::Purge { done, .. }
             | Self::PutChunks { done, .. }
             | Self::PutSnapshot { done, .. }
+            | Self::Rewrite { done, .. }
             | Self::Close { done } => answer(done, Err(error())),
         }
     }
@@ -145,6 +153,8 @@ pub(crate) struct RecoveredStore {
     pub(crate) promises: BTreeMap<NodeId, Marks>,
     /// The data keys under which a witness's log has entries, each with the index of the last one.
     pub(crate) sealed_under: BTreeMap<KeyId, u64>,
+    /// The mark of the last [rewrite](Medium::rewrite); zero if there was none.
+    pub(crate) rewritten: u64,
 }
 
 impl RecoveredStore {
@@ -339,6 +349,19 @@ impl Medium {
     pub(crate) async fn remove_snapshot_files(&self, current: u64) -> io::Result<()> {
         let reader = self.reader.clone();
         off_thread(move || reader.remove_snapshot_files(current)).await?
+    }
+
+    /// Rewrites the store, so that no file has a purged entry or an earlier snapshot, and notes `mark` in it.
+    /// Other requests go on meanwhile. Only one may run at a time.
+    pub(crate) async fn rewrite(&self, mark: u64) -> io::Result<()> {
+        let reader = self.reader.clone();
+        let rewritten = match off_thread(move || reader.prepare_rewrite(mark).map(Box::new)).await?
+        {
+            Ok(rewrite) => self.call(|done| StoreRequest::Rewrite { rewrite, done }).await,
+            Err(error) => Err(error),
+        };
+        let reader = self.reader.clone();
+        rewritten.and(off_thread(move || reader.remove_unused_databases()).await?)
     }
 
     /// Returns the reports of the writer.

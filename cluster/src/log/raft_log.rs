@@ -98,6 +98,11 @@ impl LogStore {
         held.map(|(key, _)| *key).collect()
     }
 
+    /// Index of the oldest entry that the log would hold after a crash now.
+    pub(crate) fn durable_start(&self) -> u64 {
+        self.recent().durable_start
+    }
+
     fn recent(&self) -> MutexGuard<'_, LogCache> {
         self.recent.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -28,6 +28,14 @@ pub(crate) enum WriteStep {
     Synced,
     /// The sidecar was written.
     Marked,
+    /// A rewrite has emptied the write-ahead log.
+    Cleared,
+    /// It has copied some records into the new database.
+    Copied,
+    /// It has renamed the old database.
+    MovedAside,
+    /// The new database has taken its place.
+    Swapped,
 }
 
 /// See the module.
@@ -80,7 +88,8 @@ async fn pass(whole: u64, step: WriteStep) {
     let ms = match step {
         WriteStep::Gathered | WriteStep::Synced => whole / 4,
         WriteStep::Flushed => whole - whole / 4 * 2,
-        WriteStep::Lowered | WriteStep::Written | WriteStep::Marked => 0,
+        WriteStep::Cleared | WriteStep::Copied | WriteStep::Swapped => whole / 2,
+        WriteStep::Lowered | WriteStep::Written | WriteStep::Marked | WriteStep::MovedAside => 0,
     };
     if ms > 0 {
         TypeConfig::sleep(Duration::from_millis(ms)).await;

@@ -77,12 +77,16 @@ fn fill(dir: &Path, node_id: NodeId, first: Option<&RaftEntry>) -> io::Result<()
     let path = dir.join(DATABASE);
     let trees = Trees::Database(Database::create(&path)?);
     begin(&Records::new(trees, Folder::Disk(dir.to_owned())), node_id, first)?;
-    for entry in fs::read_dir(&path)? {
-        let path = entry?.path();
-        File::open(&path)?.sync_all()?;
-    }
-    sync_dir(&path)?;
+    sync_database(&path)?;
     sync_dir(dir)
+}
+
+/// Makes the files of a new database durable.
+pub(super) fn sync_database(path: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(path)? {
+        File::open(entry?.path())?.sync_all()?;
+    }
+    sync_dir(path)
 }
 
 /// Makes a store on a simulation's empty drive.

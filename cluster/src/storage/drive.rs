@@ -123,6 +123,16 @@ impl Drive {
         Ok(())
     }
 
+    /// Takes the trees of `other` in place of its own, durably.
+    pub(super) fn replace_trees(&self, other: &Self) -> io::Result<()> {
+        let trees = other.content().live.clone();
+        let mut content = self.powered()?;
+        content.synced = trees.clone();
+        content.live = trees;
+        content.pending.clear();
+        Ok(())
+    }
+
     /// The votes that became durable since the last call, each as it was written.
     pub(super) fn take_votes(&self) -> Vec<Vec<u8>> {
         std::mem::take(&mut self.content().votes)

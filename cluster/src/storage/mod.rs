@@ -16,6 +16,7 @@
 //! * `open`: from the files to a store that is known to be whole
 //! * `check`: what opening demands of every record
 //! * `store`: the open store: what is written and made durable; `reader`: what is read meanwhile
+//! * `rewrite`: moves what is still needed into a new database
 //! * `wal`: makes new entries durable before the database does
 //! * `records`: what is filed under which key; `snapshot_file`: a snapshot outside the database
 //! * `trees`: keys and values: on a disk in a `database`, the only file that names sled; in a
@@ -28,6 +29,7 @@
 //! data_dir/raft.new/          a store that is being created
 //! data_dir/raft.restore/      one that is being filled before it takes its place
 //! data_dir/raft/sled/         the database, see `database`
+//! data_dir/raft/sled.new/     the next one, and `sled.old` the last one; see `rewrite`
 //! data_dir/raft/wal           see `wal`
 //! data_dir/raft/snapshot.N    see `snapshot_file`
 //! data_dir/raft/sidecar       see `sidecar`
@@ -52,6 +54,7 @@ mod folder;
 mod open;
 mod reader;
 mod records;
+mod rewrite;
 mod snapshot_file;
 mod store;
 mod trees;
@@ -65,6 +68,7 @@ pub(crate) use folder::{Folder, PlainFile};
 pub(crate) use open::open;
 pub(crate) use open::{open_as, open_on};
 pub(crate) use reader::Reader;
+pub(crate) use rewrite::{Rewrite, RewriteProgress};
 pub(crate) use snapshot_file::SnapshotWriter;
 pub(crate) use store::Storage;
 

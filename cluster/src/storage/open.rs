@@ -14,7 +14,7 @@ use super::trees::Trees;
 use super::wal::{self, Wal};
 use super::{
     DATABASE, OpenError, STORE, Storage, StoreOwner, check, diverged_marker, lock, outdated_marker,
-    removed_marker, snapshot_file,
+    removed_marker, rewrite, snapshot_file,
 };
 use crate::log::block;
 use crate::log::catch_panic::catch_panic;
@@ -57,6 +57,7 @@ pub(crate) fn open_as(
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(failed(error)),
     }
+    rewrite::recover(&dir).map_err(failed)?;
     // sled would quietly make a new database where it finds none.
     let file = dir.join(DATABASE).join(database::FILE);
     if !file.try_exists().map_err(failed)? {
@@ -134,6 +135,7 @@ fn check_all(
         committed: ahead.committed.max(committed),
         snapshot: records.read_record("snapshot")?,
         promises: records.read_record("promises")?.unwrap_or_default(),
+        rewritten: records.read_record(rewrite::MARK)?.unwrap_or(0),
         ..RecoveredStore::default()
     };
     check::scan_log(&records, &mut recovered)?;
@@ -148,6 +150,7 @@ fn check_all(
         committed,
         known_committed: recovered.committed,
         filling: None,
+        overwrites: 0,
         probe,
         _lock: lock,
     };

@@ -4,9 +4,11 @@
 
 use std::io;
 use std::ops::Range;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
+use super::Storage;
 use super::records::Records;
+use super::rewrite::{self, Rewrite};
 use super::snapshot_file::{self, SnapshotWriter};
 use crate::log::catch_panic::catch_panic;
 use crate::log::medium::SnapshotRecord;
@@ -14,11 +16,18 @@ use crate::raft_types::{RaftEntry, SnapshotMeta};
 
 /// Reads the store while it is open. Clones share it.
 #[derive(Clone)]
-pub(crate) struct Reader(Arc<RwLock<Option<Records>>>);
+pub(crate) struct Reader(Arc<Shared>);
+
+struct Shared {
+    /// Locked for reading during each call.
+    calls: RwLock<()>,
+    /// Each call takes a clone, so that a rewrite waits for none. `None`: the store is closed.
+    records: Mutex<Option<Records>>,
+}
 
 impl Reader {
     pub(super) fn new(records: Records) -> Self {
-        Self(Arc::new(RwLock::new(Some(records))))
+        Self(Arc::new(Shared { calls: RwLock::default(), records: Mutex::new(Some(records)) }))
     }
 
     /// Returns log entries from `from` up to `to`, but at most as many as one read may return.
@@ -56,19 +65,42 @@ impl Reader {
         self.read(|records| snapshot_file::remove_others(records.folder(), Some(current)))
     }
 
+    /// Makes the empty database for a rewrite that will note `mark`. Blocks.
+    pub(crate) fn prepare_rewrite(&self, mark: u64) -> io::Result<Rewrite> {
+        self.read(|records| Rewrite::prepare(records.folder(), mark))
+    }
+
+    /// Removes the database that a rewrite has left behind. Blocks.
+    pub(crate) fn remove_unused_databases(&self) -> io::Result<()> {
+        self.read(|records| rewrite::remove_unused(records.folder()))
+    }
+
+    /// Reads the database that `storage` has now, from the next call on.
+    pub(crate) fn follow(&self, storage: &Storage) {
+        let earlier = self.records().replace(storage.records.clone());
+        // Closing a database takes a moment, so the lock is free by then.
+        drop(earlier);
+    }
+
     /// Waits until all calls have ended, and allows no new ones, because the store will be closed.
     pub(crate) fn close(&self) {
-        drop(self.0.write().unwrap_or_else(PoisonError::into_inner).take());
+        let _no_calls = self.0.calls.write().unwrap_or_else(PoisonError::into_inner);
+        drop(self.records().take());
     }
 
     /// Whether [`Reader::close`] was called.
     pub(crate) fn is_closed(&self) -> bool {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).is_none()
+        self.records().is_none()
     }
 
     fn read<T>(&self, read: impl FnOnce(&Records) -> io::Result<T>) -> io::Result<T> {
-        let records = self.0.read().unwrap_or_else(PoisonError::into_inner);
-        let records = records.as_ref().ok_or_else(|| io::Error::other("the store is closed"))?;
-        catch_panic(|| read(records)).unwrap_or_else(|panic| Err(io::Error::other(panic)))
+        let _call = self.0.calls.read().unwrap_or_else(PoisonError::into_inner);
+        let records =
+            self.records().clone().ok_or_else(|| io::Error::other("the store is closed"))?;
+        catch_panic(|| read(&records)).unwrap_or_else(|panic| Err(io::Error::other(panic)))
+    }
+
+    fn records(&self) -> MutexGuard<'_, Option<Records>> {
+        self.0.records.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -44,6 +44,11 @@ impl Records {
         &self.folder
     }
 
+    /// The keys and values.
+    pub(super) fn trees(&self) -> &Trees {
+        &self.trees
+    }
+
     /// Hands everything that was written to the operating system.
     pub(super) fn flush(&self) -> io::Result<()> {
         self.trees.flush()
@@ -232,6 +237,7 @@ pub(super) fn read_record<T: DeserializeOwned>(name: &str, stored: &[u8]) -> Res
     codec::decode::<T, RECORD_MEMORY_MAX>(bytes).map_err(|error| damaged(&record, error))
 }
 
-fn chunk_key(generation: u64, number: u32) -> Vec<u8> {
+/// The key of a piece of a snapshot.
+pub(super) fn chunk_key(generation: u64, number: u32) -> Vec<u8> {
     [generation.to_be_bytes().as_slice(), &number.to_be_bytes()].concat()
 }

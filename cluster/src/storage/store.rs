@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
+use std::ops::RangeBounds;
 
 use openraft::entry::RaftEntry as _;
 
@@ -35,6 +36,8 @@ pub(crate) struct Storage {
     pub(super) known_committed: Option<LogId>,
     /// The block that is being filled for the next commit.
     pub(super) filling: Option<BlockWriter>,
+    /// Counts the changes that may replace a block or a piece of a snapshot. They outdate a copy.
+    pub(super) overwrites: u64,
     pub(super) probe: WriteHook,
     /// Dropped last: nobody may open the store before the database is closed.
     pub(super) _lock: Option<File>,
@@ -140,11 +143,12 @@ impl Storage {
             return Ok(());
         }
         self.marks.last = last;
+        self.overwrites += 1;
         self.sidecar.write(self.promises())?;
         self.reached(WriteStep::Lowered).await?;
         let from = last.map_or(0, |last| last.index + 1);
         let rest = match self.records.block_of(from)? {
-            Some(block) => shortened(&block, from)?,
+            Some(block) => shortened(&block, ..from)?,
             None => None,
         };
         // Otherwise the write-ahead log could bring the entries back after a crash.
@@ -167,6 +171,7 @@ impl Storage {
         number: u32,
         chunk: &[u8],
     ) -> io::Result<()> {
+        self.overwrites += 1;
         self.change().put_chunk(generation, number, chunk)
     }
 
@@ -272,11 +277,14 @@ fn may_go_ahead(entry: &RaftEntry) -> bool {
     }
 }
 
-/// The part of a block before `from`, as a block; `None` when nothing is left.
-fn shortened(block: &[u8], from: u64) -> io::Result<Option<BlockWriter>> {
+/// The entries of a block whose indexes are `kept`, as a block; `None` when nothing is left.
+pub(super) fn shortened(
+    block: &[u8],
+    kept: impl RangeBounds<u64>,
+) -> io::Result<Option<BlockWriter>> {
     let frames = block::frames(block).map_err(io::Error::other)?;
     let mut writer: Option<BlockWriter> = None;
-    for frame in frames.iter().filter(|frame| frame.id.index < from) {
+    for frame in frames.iter().filter(|frame| kept.contains(&frame.id.index)) {
         let entry = frame.entry().map_err(io::Error::other)?;
         match &mut writer {
             None => writer = Some(BlockWriter::start(&entry).map_err(io::Error::other)?),
@@ -299,7 +307,7 @@ mod tests {
         let mut writer = BlockWriter::start(&blank(0)).expect("encodes");
         (1..194).try_for_each(|index| writer.push(&blank(index))).expect("encodes");
         let (_, whole) = writer.finish();
-        let (_, rest) = shortened(&whole, 193).expect("a block").expect("some stay").finish();
+        let (_, rest) = shortened(&whole, ..193).expect("a block").expect("some stay").finish();
         assert_eq!(block::frames(&rest).expect("a block").len(), 193);
         assert!(BLOCK_BYTES < rest.len() && whole.len() <= 4096);
     }

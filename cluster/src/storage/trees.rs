@@ -18,7 +18,8 @@ pub(super) type Batch = Vec<(Vec<u8>, Option<Vec<u8>>)>;
 pub(super) enum Tree {
     /// First index (big endian) of a block of the log → the block, see `block`.
     Log,
-    /// Name → record: "identity", "vote", "purged", "committed", "snapshot", "promises", "wal".
+    /// Name → record: "identity", "vote", "purged", "committed", "snapshot", "promises", "wal",
+    /// "rewritten".
     Meta,
     /// Generation and number (both big endian) → record with a piece of a snapshot.
     Snapshots,

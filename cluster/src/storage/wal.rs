@@ -118,6 +118,12 @@ impl Wal {
         self.file.sync()
     }
 
+    /// Overwrites the pages of all earlier rounds. The current one must be empty.
+    pub(super) fn clear(&mut self) -> io::Result<()> {
+        self.file.write(&vec![0; self.slots * SLOT_BYTES], 0)?;
+        self.file.sync()
+    }
+
     /// Ends the round, and returns the number of the next one. The database must have that number
     /// durably before the next write. An empty round ends too: so each page shows which sync of the
     /// database came before it.

@@ -13,7 +13,7 @@ use super::*;
 use crate::log::medium::{RecoveredStore, SnapshotRecord, StoreRequest};
 use crate::log::write_hook::WriteStep;
 use crate::raft_types::{LogId, SnapshotMeta, StoredMembership, Vote};
-use crate::storage::Storage;
+use crate::storage::{Rewrite, RewriteProgress, Storage};
 
 /// A copy of the store, with what was acknowledged at that moment.
 struct Wreck {
@@ -209,6 +209,112 @@ fn a_crash_leaves_the_store_before_the_change_or_after_it() {
     let end = reopened(&wrecker.from);
     assert_eq!(end.log, [log_id(5, 1, 31), log_id(5, 1, 32)]);
     assert_eq!((end.vote, end.snapshot), (Some(Vote::new(2, 7)), Some(2)));
+}
+
+/// A store whose log has one entry in each block up to 100, and the others in one block. It is purged through 102.
+fn purged_store(dir: &Path) -> Storage {
+    storage::create(dir, 1, None).expect("created");
+    let (mut storage, _) = storage::open(dir, Some(1)).expect("opens");
+    for index in 0..100 {
+        storage.append(&entry_in(Format::NEWEST, 1, index)).expect("appended");
+        block_on(storage.commit()).expect("durable");
+    }
+    append_ahead(&mut storage, 1, 100..105);
+    storage.put_vote(Vote::new(1, 1)).expect("written");
+    put_snapshot(&mut storage, 1, log_id(1, 1, 103));
+    storage.put_purged(log_id(1, 1, 102)).expect("written");
+    block_on(storage.commit()).expect("durable");
+    storage
+}
+
+fn begin_rewrite(storage: &mut Storage) -> Rewrite {
+    let mut rewrite = storage.reader().prepare_rewrite(7).expect("prepared");
+    block_on(rewrite.begin(storage)).expect("begun");
+    rewrite
+}
+
+/// The files below `dir` that have the user whom entry `index` adds.
+fn files_with_user(dir: &Path, index: u64) -> Vec<PathBuf> {
+    let name = format!("user-{index}");
+    let has_name = |path: &PathBuf| {
+        String::from_utf8_lossy(&fs::read(path).expect("readable")).contains(&name)
+    };
+    files(dir).into_iter().filter(has_name).collect()
+}
+
+#[test]
+fn crash_at_any_step_of_a_rewrite_loses_nothing() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let wrecker = Wrecker::new(dir.path());
+    let mut storage = purged_store(&wrecker.from);
+    assert_eq!(
+        files_with_user(&wrecker.from, 102).len(),
+        2,
+        "the database and the write-ahead log"
+    );
+    let mut end = 105;
+    wrecker.acknowledged.store(end, Ordering::SeqCst);
+    let mut append_one = |storage: &mut Storage| {
+        storage.append(&entry_in(Format::NEWEST, 1, end)).expect("appended");
+        block_on(storage.commit()).expect("durable");
+        end += 1;
+        wrecker.acknowledged.store(end, Ordering::SeqCst);
+    };
+    storage.set_probe(wrecker.probe());
+    let mut rewrite = begin_rewrite(&mut storage);
+    let result = loop {
+        append_one(&mut storage);
+        if let RewriteProgress::Ended(result) = block_on(rewrite.step(&mut storage)).expect("works")
+        {
+            break result;
+        }
+    };
+    result.expect("swapped");
+    append_one(&mut storage);
+    storage.reader().remove_unused_databases().expect("removed");
+    for purged in [99, 102] {
+        assert_eq!(files_with_user(&wrecker.from, purged), [] as [PathBuf; 0]);
+    }
+    drop((storage, rewrite));
+
+    let wrecks = wrecker.wrecks();
+    for step in [WriteStep::Cleared, WriteStep::Copied, WriteStep::MovedAside, WriteStep::Swapped] {
+        assert!(wrecks.iter().any(|wreck| wreck.step == step), "{step:?}");
+    }
+    let mut is_swapped = false;
+    for Wreck { step, dir, acknowledged } in wrecks {
+        is_swapped |= step == WriteStep::Swapped;
+        let (storage, recovered) = storage::open(&dir, Some(1)).expect("opens");
+        let found = content(&storage, &recovered);
+        let expected = |end| Content {
+            vote: Some(Vote::new(1, 1)),
+            purged: Some(log_id(1, 1, 102)),
+            log: (103..end).map(|index| log_id(1, 1, index)).collect(),
+            snapshot: Some(1),
+        };
+        assert!(
+            found == expected(acknowledged) || found == expected(acknowledged + 1),
+            "{step:?}: {found:?}"
+        );
+        assert_eq!(recovered.rewritten, if is_swapped { 7 } else { 0 }, "{step:?}");
+        assert!(
+            !dir.join("raft/sled.old").exists() && !dir.join("raft/sled.new").exists(),
+            "{step:?}"
+        );
+    }
+}
+
+#[test]
+fn truncation_ends_a_rewrite_and_the_store_goes_on() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let mut storage = purged_store(dir.path());
+    let mut rewrite = begin_rewrite(&mut storage);
+    assert!(matches!(block_on(rewrite.step(&mut storage)), Ok(RewriteProgress::Copying)));
+    block_on(storage.truncate(Some(log_id(1, 1, 103)))).expect("truncated");
+    assert!(matches!(block_on(rewrite.step(&mut storage)), Ok(RewriteProgress::Ended(Err(_)))));
+    append(&mut storage, 2, 104..105);
+    drop((storage, rewrite));
+    assert_eq!(reopened(dir.path()).log, [log_id(1, 1, 103), log_id(2, 1, 104)]);
 }
 
 #[test]

@@ -90,6 +90,9 @@ impl Change {
         let applied = self.make(state, at, command, None);
         state.restrictions.users = before.users;
         state.restrictions.former_names = before.former_names;
+        if applied == Ok(Applied::Done) {
+            state.note_undone_import(command);
+        }
         applied
     }
 

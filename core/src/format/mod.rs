@@ -212,6 +212,7 @@ impl Entry {
 
 impl Record {
     const SALT: Since = Since::new(Format::V3);
+    const TYPED_NAME: Since = Since::new(Format::V6);
     const EVENT_TAG: u8 = 2;
 
     /// Whether `bytes` are an encoded [`Record::Event`]. Reads only their beginning.
@@ -221,14 +222,34 @@ impl Record {
 
     /// The record without a salt. A state makes only records that its own format can hold.
     pub fn encode(&self, format: Format) -> Vec<u8> {
-        self.encode_salted(format, None)
+        self.encode_salted(format, None, None)
     }
 
-    /// The record as the archive holds it.
-    pub(crate) fn encode_salted(&self, format: Format, salt: Option<Salt>) -> Vec<u8> {
+    /// The record as the archive holds it. A sign-in that has found no user ends with its `typed_name`.
+    pub(crate) fn encode_salted(
+        &self,
+        format: Format,
+        salt: Option<Salt>,
+        typed_name: Option<UserId>,
+    ) -> Vec<u8> {
         let mut out = Writer::of(self, format);
         out.added(Self::SALT, &salt);
+        if self.has_found_no_user() {
+            out.added(Self::TYPED_NAME, &typed_name);
+        }
         out.finish()
+    }
+
+    /// The [typed name](crate::history::typed_name) at the end of an encoded sign-in that has found no user.
+    pub(crate) fn typed_name_in(sign_in: &[u8]) -> Option<UserId> {
+        if Format::of_bytes(sign_in).ok()? < Self::TYPED_NAME.format {
+            return None;
+        }
+        Some(UserId(*sign_in.last_chunk()?)).filter(|id| id.is_typed_name())
+    }
+
+    fn has_found_no_user(&self) -> bool {
+        matches!(self, Self::Attempt { attempt, .. } if attempt.user.is_none())
     }
 
     /// Reads a record in any format.
@@ -238,7 +259,11 @@ impl Record {
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         Reader::whole(bytes, |input| {
             let record = Self::read(input)?;
-            input.added::<Option<Salt>>(Self::SALT).map(|_| record)
+            input.added::<Option<Salt>>(Self::SALT)?;
+            if record.has_found_no_user() {
+                input.added::<Option<UserId>>(Self::TYPED_NAME)?;
+            }
+            Ok(record)
         })
     }
 }

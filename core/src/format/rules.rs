@@ -237,6 +237,10 @@ rules! {
         /// Adding a member again, removing a non-member or setting the same end date is recorded as a decision.
         records_confirmations,
 
+        // Erasure.
+        /// An erasure reaches a person's earlier records, sign-ins that found no user, and each node's store.
+        erases_everywhere,
+
         // Time.
         /// A correction of the time also reaches expired API keys and secrets, evidence and other stored times.
         /// It keeps reminders, and frees no sign-in or challenge that was used before the clock jumped.

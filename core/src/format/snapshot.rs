@@ -145,6 +145,7 @@ parts! { |state, side|
     6.. in state.fingerprints => former_tokens, api_keys, replaced;
     6.. in state.transactions => records, revision;
     6.. in state.accesses => owners;
+    6.. in state.erasure => count, undone_imports where [text];
     6.. in state.restrictions => users where [times: "administrators choose the dates"];
     6.. in state.restrictions => former_names where [text];
     6.. in state.restrictions => former_ends where [times: "administrators choose the dates"];
@@ -157,7 +158,7 @@ parts! { |state, side|
 
     // The fields that no row above stores as a whole.
     in_parts: gap_state, receipts, sources, backups, leases, application_names, groups, transactions, gateways,
-        deleted, totals, privileges, campaigns, fingerprints, restrictions;
+        deleted, totals, privileges, campaigns, fingerprints, restrictions, erasure;
     derived: client_index, user_names, names, respelled, serials, next_expiry;
     never_stored: fork;
 }

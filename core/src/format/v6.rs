@@ -6,6 +6,8 @@
 
 use std::sync::Arc;
 
+use smol_str::SmolStr;
+
 use crate::access::key_owner::KeyOwner;
 use crate::backup::{BackupSchedule, Backups, NodeBackups};
 use crate::campaign::outreach::NewCode;
@@ -37,6 +39,7 @@ use crate::sync::{
 use crate::time::Timestamp;
 use crate::user::User;
 use crate::user::activation::Activation;
+use crate::user::erasure::identity::{Identity, UndoneImport};
 use crate::user::first_method::InvitationRequests;
 use crate::user::import::UsedUp;
 use crate::user::restriction::UserRestrictions;
@@ -253,6 +256,17 @@ layouts! { V6:
         ends_by: Option<Timestamp> where [times: "an administrator chooses the date"],
         former_contacts: Vec<[u8; 16]>,
         last_phones: Vec<[u8; 16]>,
+    }
+
+    struct Identity {
+        names: Vec<([u8; 16], SmolStr)> where [text],
+        full_name: Option<[u8; 16]>,
+        contacts: Vec<[u8; 16]>,
+    }
+
+    struct UndoneImport {
+        identity: Identity where [text],
+        until: u64,
     }
 
     struct FileDigest([u8; 16])

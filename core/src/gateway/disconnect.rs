@@ -232,6 +232,15 @@ impl State {
         self.disconnect_within_limit(keys);
     }
 
+    /// Disconnects an erased `user` without an approval. The sessions have the name, and nobody can be restored.
+    pub(crate) fn release_held_disconnects(&mut self, user: UserId) {
+        let sessions = &mut self.gateways.sessions;
+        let held = sessions.of(user).filter(|it| matches!(it.status, SessionStatus::Held(_)));
+        for key in held.map(|session| session.key).collect::<Vec<_>>() {
+            sessions.set_status(key, SessionStatus::Pending, self.time);
+        }
+    }
+
     /// If `user` no longer exists, forgets the sessions that no node will disconnect.
     pub(crate) fn drop_sessions_of_deleted(&mut self, user: UserId) {
         if self.user(user).is_some() {
@@ -241,8 +250,12 @@ impl State {
         let over = sessions
             .of(user)
             .filter(|it| !matches!(it.status, SessionStatus::Held(_) | SessionStatus::Pending));
-        for key in over.map(|session| session.key).collect::<Vec<_>>() {
-            sessions.table.remove(&key);
+        let over: Vec<_> = over.map(|session| session.key).collect();
+        for key in &over {
+            sessions.table.remove(key);
+        }
+        if !over.is_empty() && self.is_erased(user) {
+            self.note_erasure();
         }
     }
 }

@@ -18,6 +18,7 @@ pub mod saved;
 pub mod secret;
 pub mod thinning;
 pub mod tombstone;
+pub(crate) mod typed_name;
 pub mod visibility;
 
 use std::fmt;
@@ -163,9 +164,15 @@ impl History {
     }
 
     /// The people whose records the nodes erase, each with the number of the first record that
-    /// stays.
+    /// stays. Their [typed names](UserId::is_typed_name) are among them.
     pub fn erased(&self) -> impl Iterator<Item = (UserId, u64)> {
         self.erased.iter().map(|(user, until)| (*user, *until))
+    }
+
+    /// What replaces a `record` of another history, if it is about somebody who was erased in this one.
+    pub fn foreign_tombstone(&self, record: &[u8]) -> Option<Vec<u8>> {
+        self.erased.get(&record::person_in(record)?)?;
+        Some(Tombstone::covered_for(record).map_or_default(Tombstone::encode))
     }
 
     pub(crate) fn erase(&mut self, user: UserId) {
@@ -184,10 +191,12 @@ impl History {
     }
 
     fn add_record(&mut self, record: &Record, format: Format, now: Timestamp, attempts: u64) {
-        let Rules { proves_erasures, protects_logs, .. } = Rules::at(format.level());
+        let Rules { proves_erasures, protects_logs, erases_everywhere, .. } =
+            Rules::at(format.level());
         let salt: Option<Salt> = self.salt_source.0.first_chunk().copied();
-        let person = record.person().filter(|_| proves_erasures);
-        let bytes = record.encode_salted(format, person.and(salt));
+        let typed_name = if erases_everywhere { record.typed_name() } else { None };
+        let person = record.person().or(typed_name).filter(|_| proves_erasures);
+        let bytes = record.encode_salted(format, person.and(salt), typed_name);
         if proves_erasures {
             self.salt_source = self.salt_source.then(&bytes);
         }

@@ -9,7 +9,7 @@ use smol_str::SmolStr;
 
 use crate::access::actor::Actor;
 use crate::format::LoginPreview;
-use crate::history::Digest;
+use crate::history::{Digest, typed_name};
 use crate::id::{RequestId, UserId};
 use crate::login::attempt::Attempt;
 use crate::node::NodeId;
@@ -61,6 +61,12 @@ impl Record {
         }
     }
 
+    /// The [ID of its name](typed_name), if it is a sign-in that has found no user.
+    pub(super) fn typed_name(&self) -> Option<UserId> {
+        let Self::Attempt { attempt, .. } = self else { return None };
+        typed_name::of_attempt(attempt)
+    }
+
     /// When the login was decided, or the change made.
     pub fn time(&self) -> Option<Timestamp> {
         match self {
@@ -71,12 +77,16 @@ impl Record {
     }
 }
 
-/// [`Record::person`] of an encoded record.
-pub(super) fn person_in(record: &[u8]) -> Option<UserId> {
-    match LoginPreview::of(record) {
+/// The ID with which an encoded record is erased: its [`Record::person`], or else that of its typed name.
+pub fn person_in(record: &[u8]) -> Option<UserId> {
+    let user = match LoginPreview::of(record) {
         Some(login) => login.user,
-        None => Record::decode(record).ok()?.person(),
-    }
+        None => match Record::decode(record).ok()? {
+            Record::Attempt { attempt, .. } => attempt.user,
+            other => return other.person(),
+        },
+    };
+    user.or_else(|| Record::typed_name_in(record))
 }
 
 /// Ends a record about a person, so that its hash says nothing once it is erased.

@@ -197,6 +197,7 @@ impl State {
         self.privileges.forget_before(audit_before);
         if let Some(last) = self.history.last_expired(Log::Audit, audit_before, now) {
             self.history.forget_through(last);
+            self.forget_old_undone_imports();
         }
         self.forget_expired_copies();
     }

@@ -55,7 +55,12 @@ impl Visibility {
             Log::SignIns => self.sign_ins,
             Log::Audit => self.audit,
         };
-        let erased_until = record.person().and_then(|user| self.erased.get(&user));
+        let person = if self.erased.is_empty() {
+            None
+        } else {
+            record.person().or_else(|| record.typed_name())
+        };
+        let erased_until = person.and_then(|user| self.erased.get(&user));
         number >= start.number
             && record.time().is_none_or(|time| time >= start.time)
             && erased_until.is_none_or(|until| number >= *until)

@@ -622,9 +622,8 @@ impl Attempts {
         correct_time(&mut self.tail);
     }
 
-    /// Removes what names a person from the attempts of this user.
-    pub(crate) fn forget_names_of(&mut self, user: UserId) {
-        let is_theirs = |attempt: &Attempt| attempt.user == Some(user);
+    /// Removes what names a person from the attempts that are theirs.
+    pub(crate) fn forget_names(&mut self, is_theirs: impl Fn(&Attempt) -> bool + Copy) {
         let forget = |block: &mut Arc<Vec<Attempt>>| {
             for attempt in Arc::make_mut(block).iter_mut().filter(|attempt| is_theirs(attempt)) {
                 (attempt.username, attempt.remote, attempt.browser) = Default::default();

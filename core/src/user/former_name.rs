@@ -15,8 +15,11 @@ use crate::id::UserId;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 
-/// Who has had each name, by the name and its domain. It outlasts the users' records. `None` is an erased user.
-pub(crate) type FormerNames = OrdMap<(NameDigest, SmolStr), Arc<[Option<UserId>]>>;
+/// The digest of a name without its domain, and the domain.
+pub(crate) type NameKey = (NameDigest, SmolStr);
+
+/// Who has had each name. It outlasts the users' records. `None` is an erased user.
+pub(crate) type FormerNames = OrdMap<NameKey, Arc<[Option<UserId>]>>;
 
 impl State {
     /// The users who have lost a name that may be `name`.
@@ -78,7 +81,7 @@ impl State {
     }
 
     /// The names by which a file may mean `user`.
-    fn usernames(&self, user: &User) -> Vec<FullName> {
+    pub(super) fn usernames(&self, user: &User) -> Vec<FullName> {
         let mail = self.mail_name_of(user);
         let mut names = user.names.to_vec();
         names.retain(|name| Some(name) != mail.as_ref());
@@ -86,19 +89,26 @@ impl State {
     }
 
     fn remember_names(&mut self, id: UserId, names: Vec<FullName>) {
+        for name in names {
+            self.remember_name(id, name_key(name));
+        }
+    }
+
+    pub(super) fn remember_name(&mut self, id: UserId, key: NameKey) {
         if !self.remembers_restrictions() {
             return;
         }
-        for name in names {
-            let key = (digest(name.user.as_str()), name.domain);
-            let names = &mut self.restrictions.former_names;
-            let mut owners = names.get(&key).map_or_default(|owners| owners.to_vec());
-            if !owners.contains(&Some(id)) {
-                owners.push(Some(id));
-                names.insert(key, owners.into());
-            }
+        let names = &mut self.restrictions.former_names;
+        let mut owners = names.get(&key).map_or_default(|owners| owners.to_vec());
+        if !owners.contains(&Some(id)) {
+            owners.push(Some(id));
+            names.insert(key, owners.into());
         }
     }
+}
+
+pub(super) fn name_key(name: FullName) -> NameKey {
+    (digest(name.user.as_str()), name.domain)
 }
 
 /// `names`, and `name` if none of them is that with a domain.

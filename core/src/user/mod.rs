@@ -11,7 +11,7 @@ pub mod deleted;
 pub mod device;
 pub mod device_ids;
 pub mod enrolment;
-mod erasure;
+pub(crate) mod erasure;
 pub mod first_method;
 pub(crate) mod former_name;
 pub mod import;

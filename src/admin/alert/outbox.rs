@@ -11,6 +11,7 @@ use serde_json::json;
 use tokio::time::Instant;
 use watchword_api::{AlertCode, AlertKind, AlertView};
 use watchword_base::clock::rfc3339;
+use watchword_core::State;
 use watchword_core::command::RecordIncidents;
 use watchword_core::incident::{Incident, IncidentDelivery};
 use watchword_core::limits::INCIDENTS_MAX;
@@ -138,6 +139,24 @@ impl Outbox {
                 },
             }
         }
+    }
+
+    /// Drops the incidents about users whom `state` has erased. Recording or resolving one would name the user.
+    pub(super) fn forget_erased(&mut self, state: &State) {
+        self.incidents.retain(|_, incident| {
+            let AlertView { code, subject, .. } = &incident.alert;
+            let is_about_user = matches!(
+                code,
+                Some(
+                    AlertCode::FraudReported
+                        | AlertCode::PasscodeGuessing
+                        | AlertCode::GuessBudgetSpent
+                )
+            );
+            let has_namesake =
+                || state.named(subject).is_some_and(|(id, _)| state.own_name(id) == *subject);
+            !is_about_user || state.erasure_of_name(subject).is_none() || has_namesake()
+        });
     }
 
     /// Notes the result of a check: these causes exist, and no others.

@@ -187,12 +187,14 @@ impl AlertSender {
     async fn observe_cluster(&mut self, alerts: &[AlertView], state: &State, to: &[Subscriber]) {
         let stored = copied(alert_incidents(state));
         self.of_cluster.adopt(&stored, now());
+        self.of_cluster.forget_erased(state);
         self.of_cluster.observe(alerts, to, now());
         self.record(self.of_cluster.changes(&stored)).await;
     }
 
     /// Passes on what this node has seen as the leader, but could not record.
     async fn hand_over(&mut self) {
+        self.admin.cluster.look(|state| self.of_cluster.forget_erased(state));
         let unrecorded = self.of_cluster.resign();
         if self.record(unrecorded).await {
             self.of_cluster = Outbox::default();

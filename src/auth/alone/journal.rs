@@ -19,7 +19,7 @@ use watchword_core::mutant::Mutant;
 use watchword_core::node::NodeId;
 use watchword_core::sha256::Sha256;
 use watchword_core::time::Timestamp;
-use watchword_core::{Command, Entry};
+use watchword_core::{Command, Entry, State};
 
 use super::JournalStorage;
 
@@ -29,6 +29,8 @@ const ENTRIES_MAX: usize = 2_000_000;
 const BATCH_MAX: usize = 512;
 /// No entry is longer than this and its texts, in bytes.
 const ENTRY_BYTES: usize = 160;
+/// So many entries fit into one command, however long their texts are.
+const REWRITTEN_PER_FRAME: usize = 32;
 
 /// Whose journal it is.
 pub(super) type Owner = (ClusterId, NodeId);
@@ -174,6 +176,28 @@ impl Journal {
     }
 }
 
+/// Takes the people whom `state` has erased out of the journal of a node that has no lease. Nothing would empty
+/// that journal. Blocks.
+pub(super) fn erase_in_abandoned(
+    storage: &dyn JournalStorage,
+    owner: Owner,
+    state: &State,
+) -> io::Result<()> {
+    let bytes = storage.read()?;
+    let (entries, length) = read_frames(owner, &bytes);
+    let mut kept = entries.clone();
+    state.leave_out_erased(&mut kept);
+    kept.retain(|entry| {
+        !matches!(&entry.item, JournalItem::GatewaySession(session) if state.is_erased(session.key.user))
+    });
+    if kept != entries {
+        let frames = kept.chunks(REWRITTEN_PER_FRAME).map(|entries| frame(owner, entries.to_vec()));
+        return storage.replace_from(0, &frames.collect::<io::Result<Vec<_>>>()?.concat());
+    }
+    // The rest is torn, or that of an earlier node. It may name anybody, and nothing reads it.
+    if length < bytes.len() { storage.replace_from(length, &[]) } else { Ok(()) }
+}
+
 fn is_login(entry: &JournalEntry) -> bool {
     matches!(entry.item, JournalItem::Login { .. })
 }
@@ -218,6 +242,10 @@ fn checksum((cluster, node): Owner, content: &[u8]) -> [u8; 8] {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use watchword_core::command::{EnableFeature, ErasePerson};
+    use watchword_core::format::FEATURE_LEVEL;
+    use watchword_core::id::RequestId;
+    use watchword_core::login::attempt::{Asker, Attempt, Reason, Verdict};
 
     use super::*;
     use crate::MemoryJournal;
@@ -270,6 +298,47 @@ mod tests {
             vec![passcode.clone(), password.clone(), success.clone(), passcode.clone()],
         );
         assert_eq!(items(&journal), [password, success, passcode]);
+    }
+
+    #[test]
+    fn abandoned_journal_loses_only_the_names_of_erased_users() {
+        let login = |number: u8, name: &str| {
+            let attempt = Attempt {
+                time: Timestamp(1),
+                request: RequestId([number; 16]),
+                asker: Asker::AdminTest,
+                username: name.into(),
+                user: Some(UserId([number; 16])),
+                remote: Default::default(),
+                browser: Default::default(),
+                is_of_session: false,
+                has_local_password: false,
+                verdict: Verdict::Refused(Reason::PasscodeWrong),
+                has_reply: false,
+                alone: None,
+                delay_ms: 0,
+                node: None,
+            };
+            let place = JournalPlace { revision: 7, number: number.into() };
+            JournalEntry { place, item: JournalItem::Login { attempt, first: None } }
+        };
+        let mut state = State::default();
+        state.apply(
+            1,
+            &Entry { time: Timestamp(2), command: EnableFeature { level: FEATURE_LEVEL }.into() },
+        );
+        state.apply(2, &Entry { time: Timestamp(2), command: ErasePerson { user: USER }.into() });
+        let disk = MemoryJournal::default();
+        let written =
+            frame(OWNER, vec![login(1, "johanna"), login(2, "kimberly")]).expect("a frame");
+        disk.replace_from(0, &written).expect("written");
+
+        erase_in_abandoned(&disk, OWNER, &state).expect("erased");
+        let bytes = disk.read().expect("read");
+        assert!(!String::from_utf8_lossy(&bytes).contains("johanna"));
+        assert_eq!(read_frames(OWNER, &bytes).0[1..], [login(2, "kimberly")]);
+        erase_in_abandoned(&disk, (OWNER.0, 3), &state).expect("erased");
+        assert_eq!(disk.read().expect("read"), b"", "it is another node's");
     }
 
     proptest! {

@@ -1,5 +1,6 @@
 //! The console, as administrators and help desks use it.
 
+mod erasure;
 mod journeys;
 mod roles;
 mod rollout;

@@ -19,20 +19,20 @@ fn staff(node: &Node, count: usize) -> String {
 }
 
 /// Uploads a file, and returns the status and the page that follows.
-fn upload(desk: &Desk<'_>, field: &str) -> (u16, String) {
+pub(super) fn upload(desk: &Desk<'_>, field: &str) -> (u16, String) {
     let words = ["--header", "Sec-Fetch-Site: same-origin", "--header", "Expect:", "--form", field];
     let said = desk.ask("/admin/people/import", &words);
     (said.status, said.body)
 }
 
 /// The page of the latest job.
-fn latest(desk: &Desk<'_>) -> String {
+pub(super) fn latest(desk: &Desk<'_>) -> String {
     let jobs = desk.api("/jobs", &[]);
     format!("/people/jobs/named/{}", jobs["jobs"][0]["id"].as_str().expect("a job"))
 }
 
 /// What the page of a job says at its end. Each request takes its time, so the loop needs no pause.
-fn rested(desk: &Desk<'_>, page: &str) -> String {
+pub(super) fn rested(desk: &Desk<'_>, page: &str) -> String {
     let mut pages = std::iter::repeat_with(|| desk.open(page).body);
     pages.find(|page| !page.contains("You can close this page")).expect("a page")
 }

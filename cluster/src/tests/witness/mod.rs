@@ -1,6 +1,7 @@
 //! Two full nodes and a witness, under simulated time. The second full node is behind a link that
 //! can be cut.
 
+mod erasure;
 mod history;
 mod loss;
 mod trust;

@@ -74,6 +74,10 @@ fn record(
     if let (Some(user), Verdict::Accepted(_)) = (attempt.user, attempt.verdict) {
         state.note_activity(user, None, at.now);
     }
+    if attempt.user.is_some_and(|user| state.is_erased(user)) {
+        // The deputy did not know of the erasure yet, so this entry has brought the name back into the log.
+        state.note_erasure();
+    }
     state.anonymise_if_erased(&mut attempt);
     store(state, attempt);
     objection.is_some()

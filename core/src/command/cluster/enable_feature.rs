@@ -64,6 +64,9 @@ impl Apply for EnableFeature {
         if new.guards_first_method && !old.guards_first_method {
             state.close_default_enrolment(at.index);
         }
+        if new.erases_everywhere && !old.erases_everywhere && old.keeps_history {
+            state.complete_earlier_erasures();
+        }
         if new.has_groups && !old.has_groups {
             state.record_all_groups();
         }

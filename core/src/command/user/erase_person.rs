@@ -25,6 +25,7 @@ impl ErasePerson {
 impl Apply for ErasePerson {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self { user: id } = *self;
+        let earlier_records = state.earlier_records(id);
         if let Some(user) = state.user(id).cloned() {
             check_not_held(state, id)?;
             // The refusal for the last owner comes later, as it does in released versions.
@@ -38,13 +39,25 @@ impl Apply for ErasePerson {
             DeleteUser { user: id }.apply(state, at)?;
         }
         state.forget_person(id);
+        for earlier in earlier_records {
+            state.forget_person(earlier);
+        }
         Ok(())
     }
 }
 
 impl Audited for ErasePerson {
     fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
-        state.check_permission(actor, Self::PERMISSION, Some(self.user))
+        state.check_permission(actor, Self::PERMISSION, Some(self.user))?;
+        // A role for some groups covers no deleted user, and must not reach one by making a user look alike.
+        let Err(refusal) = state.check_permission(actor, Self::PERMISSION, None) else {
+            return Ok(());
+        };
+        let earlier_records = state.earlier_records(self.user);
+        if earlier_records.iter().all(|id| state.erasure.undone_imports.contains_key(id)) {
+            return Ok(());
+        }
+        Err(refusal)
     }
 
     fn action(&self) -> &'static str {

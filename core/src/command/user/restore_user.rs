@@ -45,6 +45,7 @@ impl Apply for RestoreUser {
             checked_profile(state, &Profile { groups, ..Profile::clone(&entry.user.profile) })?;
 
         state.deleted.users.remove(&id);
+        state.erasure.undone_imports.remove(&id);
         let devices = entry.user.devices.iter().copied();
         let devices = devices.filter(|device| restore_device(state, id, &entry, *device)).collect();
         let mut user = User {

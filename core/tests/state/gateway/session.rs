@@ -209,9 +209,11 @@ fn erasure_leaves_only_what_ends_the_tunnel_and_then_nothing() {
     connect(&mut replica, description(1, "tunnel", "laptop"));
     done(&mut replica, ErasePerson { user: user_id(1) });
     assert_eq!(statuses(&replica), [Pending]);
+    let erasures = replica.state.erasure_count();
     let given_up = result(&replica, DisconnectOutcome::NoAnswer);
     done(&mut replica, SettleDisconnects(vec![given_up]));
     assert_eq!(statuses(&replica), []);
+    assert!(replica.state.erasure_count() > erasures, "a snapshot may have the session");
 }
 
 #[test]

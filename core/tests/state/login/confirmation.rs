@@ -145,7 +145,8 @@ fn an_erased_person_is_named_nowhere_in_the_state() {
         assert!(!contains(&replica.state, name), "{name}");
     }
     let erased: Vec<_> = replica.state.history().erased().collect();
-    assert_eq!(erased, [(user_id(1), next)]);
+    let users: Vec<_> = erased.into_iter().filter(|(id, _)| !id.is_typed_name()).collect();
+    assert_eq!(users, [(user_id(1), next)]);
     // Copies of the login still get its answer.
     assert!(replica.state.attempts().of_request(request_id(2)).is_some());
     assert_eq!(replica.apply(ErasePerson { user: user_id(1) }.into()), Applied::Done, "again");

@@ -1,6 +1,7 @@
 //! People: their names and methods, and what they hear of changes.
 
 mod app_removal;
+mod erasure;
 mod import;
 pub(crate) mod names;
 mod notice;

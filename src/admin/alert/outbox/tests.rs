@@ -3,6 +3,11 @@
 use std::ops::Range;
 
 use watchword_api::AlertCode;
+use watchword_core::Entry;
+use watchword_core::command::{AddUser, EnableFeature, ErasePerson};
+use watchword_core::format::FEATURE_LEVEL;
+use watchword_core::id::UserId;
+use watchword_core::user::name::UserName;
 
 use super::*;
 
@@ -131,4 +136,30 @@ fn receiver_that_was_down_for_an_hour_gets_the_outage_from_the_next_leader() {
 fn new_leader_resolves_an_alert_without_repeating_it() {
     let script = Script { leader_changes: vec![60, 300], ..Script::outages([(0, 300)]) };
     assert_eq!(script.run(PAGER), [(10, super::Stage::Firing), (330, super::Stage::Resolved)]);
+}
+
+#[test]
+fn incident_about_an_erased_user_is_not_recorded_again() {
+    let id = UserId([1; 16]);
+    let (aliases, profile, password, devices) = Default::default();
+    let name = UserName::canonical("johanna").expect("a name");
+    let commands = [
+        EnableFeature { level: FEATURE_LEVEL }.into(),
+        AddUser { id, name, aliases, profile, password, devices, enabled: true }.into(),
+        ErasePerson { user: id }.into(),
+    ];
+    let mut state = State::default();
+    for (index, command) in (1..).zip(commands) {
+        state.apply(index, &Entry { time: Timestamp(1), command });
+    }
+    let alerts =
+        ["johanna", "kimberly"].map(|name| AlertCode::FraudReported.about(name, String::new()));
+    let mut outbox = Outbox::default();
+    outbox.observe(
+        &alerts,
+        &[PAGER],
+        Now { instant: tokio::time::Instant::now(), time: Timestamp(1) },
+    );
+    outbox.forget_erased(&state);
+    assert_eq!(outbox.active().map(|alert| &alert.subject).collect::<Vec<_>>(), ["kimberly"]);
 }

@@ -21,7 +21,7 @@ use watchword_core::{Applied, Command, Refusal};
 
 use super::JournalStorage;
 use super::contact::{self, Contact};
-use super::journal::Journal;
+use super::journal::{Journal, erase_in_abandoned};
 use super::lease_file::{LeaseFile, LeaseRecord};
 use crate::{Deputy, Logins};
 
@@ -66,10 +66,15 @@ impl Logins {
     #[compiled_here]
     pub async fn serve_as_deputy(self, storage: Arc<dyn JournalStorage>, stop: CancellationToken) {
         self.deputy.started.get_or_init(tokio::time::Instant::now);
+        let mut erasures = 0;
         while stop.run_until_cancelled(sleep(TICK)).await.is_some() {
             let Some(lease) =
                 self.decider.look(|state| state.leases().of(self.decider.node()).cloned())
             else {
+                let count = self.decider.look(State::erasure_count);
+                if std::mem::replace(&mut erasures, count) != count {
+                    erase_in_journal(self.decider.replica(), storage.clone()).await;
+                }
                 continue;
             };
             match DeputyTask::start(&self, storage.clone(), &lease).await {
@@ -310,6 +315,15 @@ impl DeputyTask {
 
     fn lease(&self) -> Option<Lease> {
         self.cluster.look(|state| state.leases().of(self.cluster.node_id()).cloned())
+    }
+}
+
+async fn erase_in_journal(cluster: &Cluster, storage: Arc<dyn JournalStorage>) {
+    let state = cluster.state();
+    let owner = (state.nodes().cluster(), cluster.node_id());
+    let erased = off_thread(move || erase_in_abandoned(&*storage, owner, &state));
+    if let Err(error) = erased.await.flatten() {
+        tracing::warn!(%error, "cannot erase users from the offline journal");
     }
 }
 

@@ -51,7 +51,8 @@ impl Handler<api::PrepareBulkAction> for Jobs {
         let mut seen = BTreeSet::new();
         let mut item = |id: UserId, name: String| {
             let user = state.user(id).filter(|_| seen.insert(id))?;
-            Some(Item::new(name, JobOutcome::Waiting, recipe.steps(&state, id, user)))
+            let item = Item::new(name, JobOutcome::Waiting, recipe.steps(&state, id, user));
+            Some(Item { user: Some(id), ..item })
         };
         match filter {
             Some(filter) if users.is_empty() => {

@@ -232,10 +232,12 @@ impl Jobs {
             item.steps.push(Step::Change(id, UserStep::Edit(Box::new(edit))));
         }
         item.row.reason = ignored_cells(worker, state, user.1, &row, has_state)?;
+        item.user = Some(id);
         if skipped.is_empty() {
             return Ok(vec![item]);
         }
-        let skipped = Item::refused(item.row.username.clone(), skipped.join("; "));
+        let mut skipped = Item::refused(item.row.username.clone(), skipped.join("; "));
+        skipped.user = Some(id);
         Ok(if item.steps.is_empty() { vec![skipped] } else { vec![item, skipped] })
     }
 

@@ -17,6 +17,7 @@ mod account;
 mod action;
 mod bulk;
 mod confirmation;
+mod erasure;
 mod file;
 mod import;
 mod later_changes;
@@ -216,6 +217,7 @@ impl Jobs {
             if !is_meant || !may_see(&worker, &state, &requester, &job.lock()) {
                 continue;
             }
+            job.lock().forget_erased(&state);
             let mut rows = None;
             match order {
                 Order::List => {}

@@ -51,6 +51,7 @@ struct Tries<'a> {
 
 impl Tries<'_> {
     fn set_undo(&mut self, steps: Vec<Step>) {
+        self.item.user = steps.iter().find_map(Step::user).or(self.item.user);
         if let Some(undo) = self.item.undo.get_mut(self.number) {
             *undo = steps;
         }

@@ -111,6 +111,15 @@ impl Step {
         }
     }
 
+    /// The existing user whom it is about.
+    pub(super) fn user(&self) -> Option<UserId> {
+        match self {
+            Self::Add { .. } => None,
+            Self::Revoke { owner, .. } => *owner,
+            Self::Change(id, _) | Self::Restore(id) => Some(*id),
+        }
+    }
+
     /// Whether it may be written to a disk. What an import adds can hold passwords and keys.
     pub(super) fn can_be_saved(&self) -> bool {
         !matches!(self, Self::Add { .. } | Self::Change(_, UserStep::AddPhone(_)))

@@ -15,7 +15,7 @@ use watchword_base::clock::{self, rfc3339};
 use watchword_base::random;
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
-use watchword_core::id::RequestId;
+use watchword_core::id::{RequestId, UserId};
 use watchword_core::time::Timestamp;
 use watchword_core::user::unconfirmed::FileDigest;
 use watchword_core::{Refusal, State};
@@ -41,6 +41,8 @@ pub(super) struct JobStore {
     /// `None`: the node has no disk.
     pub(super) files: Option<JobFiles>,
     restored: Arc<OnceCell<()>>,
+    /// Held while a file is replaced, so that no earlier version overtakes a later one.
+    saving: Arc<tokio::sync::Mutex<()>>,
 }
 
 /// What a file has of a job, besides its rows.
@@ -91,6 +93,10 @@ pub(super) struct Job {
     /// How many rows it has to check, or to work through.
     pub(super) total: usize,
     pub(super) items: Vec<Item>,
+    /// The rows follow the erasures up to this [`State::erasure_count`].
+    pub(super) erasure_count: u64,
+    /// Whether its file may still have rows that were erased.
+    pub(super) has_erased_rows: bool,
 }
 
 /// What a job does.
@@ -107,6 +113,9 @@ pub(super) enum Work {
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Item {
     pub(super) row: JobRow,
+    /// Whom it is about, once that is known.
+    #[serde(default)]
+    pub(super) user: Option<UserId>,
     /// What is left to do.
     pub(super) steps: Vec<Step>,
     /// For each step that may have changed something, the steps that undo it.
@@ -142,6 +151,8 @@ impl Jobs {
             notes: Vec::new(),
             total: 0,
             items: Vec::new(),
+            erasure_count: 0,
+            has_erased_rows: false,
         })));
         let mut jobs = self.store.lock();
         // The new job will be one of each kind in its turn.
@@ -188,12 +199,30 @@ impl JobStore {
 
     /// Writes a job that has started to its file.
     pub(super) async fn save(&self, job: &SharedJob) -> Result<()> {
-        let Some(files) = &self.files else { return Ok(()) };
-        let (saved, items) = {
-            let job = job.lock();
-            (job.for_file(), job.items.clone())
+        self.save_if(job, |_| true).await
+    }
+
+    /// Replaces the file of a job from which rows were erased. A running job appends to its file, so it waits.
+    pub(super) async fn save_after_erasure(&self, job: &SharedJob) -> Result<()> {
+        let is_due = |job: &Job| {
+            job.has_erased_rows && matches!(job.state, JobState::Stopped | JobState::Done)
         };
-        files.save(saved, items).await
+        self.save_if(job, is_due).await
+    }
+
+    async fn save_if(&self, job: &SharedJob, is_due: fn(&Job) -> bool) -> Result<()> {
+        let Some(files) = &self.files else { return Ok(()) };
+        let _saving = self.saving.lock().await;
+        let (saved, items, had_erased_rows) = {
+            let mut job = job.lock();
+            if !is_due(&job) {
+                return Ok(());
+            }
+            (job.for_file(), job.items.clone(), std::mem::take(&mut job.has_erased_rows))
+        };
+        let saved = files.save(saved, items).await;
+        job.lock().has_erased_rows |= had_erased_rows && saved.is_err();
+        saved
     }
 
     /// Reads the jobs from before the restart, once.
@@ -293,6 +322,8 @@ impl Job {
             notes,
             total,
             items,
+            erasure_count: 0,
+            has_erased_rows: false,
         }
     }
 
@@ -367,6 +398,11 @@ impl Job {
         (self.state, self.problem, self.rested_at) = (state, problem, clock::monotonic());
         self.earlier_rest = Duration::ZERO;
         self.rested.cancel();
+    }
+
+    /// Whether a task works on it.
+    pub(super) fn is_active(&self) -> bool {
+        self.state.is_active()
     }
 
     fn has_expired(&self) -> bool {
@@ -454,7 +490,7 @@ impl Work {
 impl Item {
     pub(super) fn new(username: String, outcome: JobOutcome, steps: Vec<Step>) -> Self {
         let row = JobRow { line: None, username, outcome, reason: None, fields: Vec::new() };
-        Self { row, steps, undo: Vec::new() }
+        Self { row, user: steps.iter().find_map(Step::user), steps, undo: Vec::new() }
     }
 
     pub(super) fn refused(username: String, reason: String) -> Self {
@@ -474,7 +510,7 @@ impl Item {
             reason: Some(reason.to_owned()),
             ..self.row.clone()
         };
-        Self { row, steps: Vec::new(), undo: self.undo.clone() }
+        Self { row, user: self.user, steps: Vec::new(), undo: self.undo.clone() }
     }
 
     fn only_confirms(&self) -> bool {

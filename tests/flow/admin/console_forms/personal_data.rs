@@ -47,3 +47,20 @@ fn the_data_of_a_person_is_downloaded_and_erased_and_that_of_a_namesake_stays() 
         assert_says(&tab, "No deleted user found");
     });
 }
+
+#[test]
+fn deleted_user_is_erased_from_the_list() {
+    flow(async |at| {
+        let mut tab = owner(&at).await;
+        at.user("johanna").await;
+        let query = api::Deletion::default();
+        at.perform(api::DeleteUser { user: "johanna".to_owned(), query }).await.done();
+
+        tab.open("/people/deleted").await;
+        follow(&mut tab, "Erase").await;
+        assert_says(&tab, "Erase johanna?");
+        send(&mut tab, &[("sure", "yes")]).await;
+        assert_says(&tab, "User erased");
+        assert_says(&tab, "No deleted users found");
+    });
+}

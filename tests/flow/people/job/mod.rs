@@ -2,6 +2,7 @@
 
 mod bulk;
 mod equivalence;
+mod erasure;
 mod import;
 mod pages;
 mod restriction;

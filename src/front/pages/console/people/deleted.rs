@@ -2,7 +2,8 @@
 
 use axum::routing::get;
 use watchword_api::{
-    DeletedUserQuery, DeletedUserView, ListDeletedUsers, RestoreSpec, RestoreUser, listed,
+    DeleteUser, DeletedUserQuery, DeletedUserView, ListDeletedUsers, RestoreSpec, RestoreUser,
+    listed,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -12,7 +13,7 @@ use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::address;
 
-const PAGE: &str = "people/deleted";
+pub(super) const PAGE: &str = "people/deleted";
 const ROWS_MAX: usize = 100;
 
 pub(in crate::console) fn routes() -> Vec<Route> {
@@ -29,6 +30,12 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         let to = address("people/deleted/restore", [("id", &*user.id), ("user", &user.username)]);
         let restore =
             Action::link("Restore", to).about(&user.username).when(cx.may::<RestoreUser>());
+        let to = format!("{}/erase", person::page_of(&user.id));
+        let to = address(&to, [("was", &*user.username), ("from", "deleted")]);
+        let erase = Action::link("Erase", to)
+            .about(&user.username)
+            .dangerous()
+            .when(cx.may::<DeleteUser>());
         vec![
             Cell::text(&user.username).note(&user.full_name),
             Cell::text(&user.mail).note(user.groups.join(", ")),
@@ -36,7 +43,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
             Cell::text(user.roles.join(", ")),
             Cell::text(&user.deleted),
             Cell::text(&user.restorable_until),
-            Cell::actions(restore),
+            Cell::actions([restore, erase].into_iter().flatten()),
         ]
     };
     let columns = [

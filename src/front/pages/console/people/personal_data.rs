@@ -8,14 +8,15 @@ use watchword_sign_in::{PageError, PageResult};
 use crate::console::component::{
     Action, Actions, Card, Cell, Field, Form, Table, Text, View, counted, sentence,
 };
+use crate::console::people::deleted;
 use crate::console::people::person::{PersonRecord, page_of};
 use crate::console::shared::download;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::address;
 
-const ERASURE: &str = "This permanently deletes the user and all their sign-in and audit log entries from all nodes. \
- This cannot be undone. The user's data remains in existing backups and on your syslog server.";
+const ERASURE: &str = "This permanently deletes the user, their earlier deleted accounts and all their sign-in and audit log entries \
+ from all nodes. This cannot be undone. The user's data remains in backups until they expire, and on your syslog server.";
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![
@@ -62,7 +63,9 @@ async fn file(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
 
 /// `name` may also be the id of somebody who was deleted, whose name the address has as `was`.
 async fn erase(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let is_from_list = cx.query.given("from").is_some();
     let (shown, back) = match cx.query.given("was") {
+        Some(was) if is_from_list => (was.to_owned(), deleted::PAGE.to_owned()),
         Some(was) => (format!("{was} ({name})"), address("people/former", [("name", was)])),
         None => (name.clone(), format!("{}/data", page_of(&name))),
     };
@@ -74,7 +77,7 @@ async fn erase(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             return Err(PageError::refused("select the checkbox to confirm").in_field("sure"));
         }
         cx.call(DeleteUser { user: name.clone(), query: Deletion { erase: true } }).await?;
-        cx.done("people", "User erased.")
+        cx.done(if is_from_list { deleted::PAGE } else { "people" }, "User erased.")
     })
     .await
 }
