@@ -102,16 +102,15 @@ impl State {
             .stored_devices()
             .filter_map(|(id, app)| Some((Secret::AppToken(id), app.token.as_ref()?.key()?)));
         let keys = keys.chain(answers).chain(tokens);
-        let secrets = self
-            .clients
-            .iter()
+        let clients = || self.clients.iter().chain(self.withheld.clients.iter());
+        let secrets = clients()
             .filter_map(|(&id, client)| Some((Secret::ClientSecret(id), &client.radius()?.secret)));
         let authority = self.nodes.authority().map(|held| (Secret::AuthorityKey, &held.key));
         let backups = self.backup_schedule().map(|it| (Secret::BackupPassphrase, &it.passphrase));
         let searching = self.directories.iter().filter_map(|(&id, directory)| {
             Some((Secret::DirectorySecret(id), directory.kind.secret()?))
         });
-        let previous = self.clients.iter().filter_map(|(&id, client)| {
+        let previous = clients().filter_map(|(&id, client)| {
             let previous = client.radius()?.previous_secret.as_ref()?;
             Some((Secret::PreviousClientSecret(id), &previous.secret))
         });
@@ -140,9 +139,9 @@ impl State {
             Secret::UserNtHash(id) => self.stored_user(id)?.password.as_ref()?.nt_hash.as_ref(),
             Secret::DeviceKey(id) => self.stored_device(id)?.key(),
             Secret::AppToken(id) => self.stored_device(id)?.token.as_ref()?.key(),
-            Secret::ClientSecret(id) => Some(&self.client(id)?.radius()?.secret),
+            Secret::ClientSecret(id) => Some(&self.stored_client(id)?.radius()?.secret),
             Secret::PreviousClientSecret(id) => {
-                Some(&self.client(id)?.radius()?.previous_secret.as_ref()?.secret)
+                Some(&self.stored_client(id)?.radius()?.previous_secret.as_ref()?.secret)
             }
             Secret::AuthorityKey => Some(&self.nodes.authority()?.key),
             Secret::BackupPassphrase => Some(&self.backup_schedule()?.passphrase),

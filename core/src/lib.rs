@@ -19,6 +19,7 @@ pub mod command;
 pub mod data_key;
 pub mod directory;
 mod expiring;
+pub mod exposure;
 /// The pure rules of each factor.
 pub mod factor;
 pub mod fingerprint;
@@ -50,6 +51,7 @@ pub mod recording;
 pub mod report;
 pub mod restore;
 pub mod revert;
+pub mod rewind;
 /// Secrets that only ever appear sealed.
 pub mod sealed;
 /// The table of replicated settings.

@@ -24,7 +24,7 @@ use crate::command::Transactions;
 use crate::command::{Applied, Command, Entry, Moment, Refusal};
 use crate::data_key::DataKeys;
 use crate::directory::Directory;
-use crate::fingerprint::Fingerprints;
+use crate::fingerprint::{Fingerprints, SecretFingerprint};
 use crate::format::Format;
 use crate::gap::GapState;
 use crate::gateway::Gateways;
@@ -62,6 +62,7 @@ use crate::provider::Provider;
 use crate::recording::{PromptKey, Recording};
 use crate::report::privilege::Privileges;
 use crate::report::totals::Totals;
+use crate::rewind::WithheldList;
 use crate::settings::Settings;
 use crate::setup::Setup;
 use crate::sync::Sources;
@@ -101,6 +102,9 @@ pub struct State {
     /// What no import brings in unasked; see [`State::barred_import`].
     pub(crate) barred_imports: OrdMap<Fingerprint, UsedUp>,
     pub(crate) fingerprints: Fingerprints,
+    /// See [`crate::exposure`].
+    pub(crate) exposed: OrdMap<SecretFingerprint, ()>,
+    pub(crate) withheld: WithheldList,
     pub(crate) restrictions: Restrictions,
     pub(crate) unconfirmed: OrdMap<UserId, Arc<[Unconfirmed]>>,
     pub(crate) clients: OrdMap<ClientId, Arc<Client>>,

@@ -77,11 +77,13 @@ mod cluster {
     pub(super) mod note_alerts;
     pub(super) mod note_backup;
     pub(super) mod note_download;
+    pub(super) mod note_exposure;
     pub(super) mod note_fingerprints;
     pub(super) mod note_forwarded;
     pub(super) mod note_journal;
     pub(super) mod record_incidents;
     pub(super) mod recover;
+    pub(super) mod reinstate;
     pub(super) mod remove_node;
     pub(super) mod reseal;
     pub(super) mod retire_keys;
@@ -414,6 +416,7 @@ commands! {
         cluster::finish_review::FinishReview => Manual(Compare),
         cluster::name_reviewer::NameReviewer => Manual(Compare),
         cluster::note_download::NoteDownload => Manual(ReplaceAllSecrets),
+        cluster::reinstate::Reinstate => Manual(Compare),
         cluster::remove_node::RemoveNode => Manual(CheckNodes),
         cluster::retire_keys::RetireKeys => NoEffect,
         cluster::revoke_token::RevokeToken => Traced,
@@ -527,6 +530,7 @@ commands! {
         cluster::found::Found,
         cluster::note_alerts::NoteAlerts,
         cluster::note_backup::NoteBackup,
+        cluster::note_exposure::NoteExposure,
         cluster::note_fingerprints::NoteFingerprints,
         cluster::note_forwarded::NoteForwarded,
         cluster::note_journal::NoteJournal,

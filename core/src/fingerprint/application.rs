@@ -104,6 +104,16 @@ impl State {
         Ok(())
     }
 
+    /// Forgets that any application has replaced the secrets of `kind`.
+    pub(crate) fn revive_client_secrets(&mut self, kind: &ClientKind) {
+        let secrets: Vec<_> = Secrets::of(kind).all().collect();
+        for (key, _) in self.fingerprints.replaced.clone().iter() {
+            if secrets.contains(&key.0) {
+                self.fingerprints.replaced.remove(key);
+            }
+        }
+    }
+
     /// Gives the shared secret of an application its fingerprint, if it still has this seal.
     pub(crate) fn mark_client_secret(
         &mut self,

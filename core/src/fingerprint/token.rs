@@ -40,7 +40,7 @@ impl Kind {
 impl Oath {
     /// Uses up what an earlier token with this key has used. HOTP and TOTP make the same passcode if the
     /// counter equals the time step, so each counts for the other.
-    fn continue_after(&mut self, used: UsedUp) {
+    pub(crate) fn continue_after(&mut self, used: UsedUp) {
         self.use_up(used);
         match self {
             Self::Totp(totp) => totp.last_step = totp.last_step.max(used.counter.checked_sub(1)),

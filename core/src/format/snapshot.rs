@@ -143,6 +143,17 @@ parts! { |state, side|
     5.. => annotations;
     6.. in state.fingerprints => key where [secrets: "`UseKey` brings it along"], missing;
     6.. in state.fingerprints => former_tokens, api_keys, replaced;
+    6.. => exposed;
+    6.. in state.withheld => count, items where [
+        times: "each is compared with the record that it stands for, or was chosen",
+        secrets: "these copies have none",
+        groups: State::rename_in_withheld
+    ];
+    6.. in state.withheld => clients where [
+        times: "at worst, a previous secret lasts as long as it would have",
+        secrets: State::secrets,
+        groups: State::rename_in_withheld
+    ];
     6.. in state.transactions => records, revision;
     6.. in state.accesses => owners;
     6.. in state.erasure => count, undone_imports where [text];
@@ -158,7 +169,7 @@ parts! { |state, side|
 
     // The fields that no row above stores as a whole.
     in_parts: gap_state, receipts, sources, backups, leases, application_names, groups, transactions, gateways,
-        deleted, totals, privileges, campaigns, fingerprints, restrictions, erasure;
+        deleted, totals, privileges, campaigns, fingerprints, restrictions, erasure, withheld;
     derived: client_index, user_names, names, respelled, serials, next_expiry;
     never_stored: fork;
 }

@@ -8,10 +8,14 @@ use std::sync::Arc;
 
 use smol_str::SmolStr;
 
+use crate::access::Access;
 use crate::access::key_owner::KeyOwner;
 use crate::backup::{BackupSchedule, Backups, NodeBackups};
+use crate::access::permission::Permission;
+use crate::access::role::Grant;
+use crate::campaign::Campaign;
 use crate::campaign::outreach::NewCode;
-use crate::client::{LdapClient, SamlClient};
+use crate::client::{Client, ExemptionScope, LdapClient, PolicyRules, SamlClient, UserExemption};
 use crate::command::{
     AppliedRecord, Change, ChangeOrigin, Command, DecideLinks, DiscardToken, EndOtherSessions,
     FingerprintedSecret, FinishReview, NameReviewer, NoteFingerprints, NoteKeyOwners, Refusal,
@@ -20,17 +24,22 @@ use crate::command::{
 use crate::command::{
     CloseGap, ConfirmRecoveryKey, NoteBackup, NoteJournal, ScheduleBackups, StartBackups,
 };
+use crate::command::{NoteExposure, Reinstate};
 use crate::data_key::Secret;
 use crate::fingerprint::{FormerToken, SecretFingerprint};
 use crate::format::layout::{additions, layouts};
 use crate::gap::review::{Review, ReviewItem};
 use crate::gap::{Gap, GapCause, GapState, TotpFence};
 use crate::gateway::{AccountingEvent, GatewaySession};
-use crate::id::{AccessId, ClientId, DeviceId, GroupId, ObjectId, SourceId, UserId};
 use crate::login::attempt::Reason;
+use crate::id::{
+    AccessId, CampaignId, ClientId, DeviceId, GroupId, ObjectId, PolicyId, SourceId, UserId,
+};
 use crate::node::NodeId;
 use crate::persistent_map::OrdMap;
+use crate::rewind::{UserLoss, Withheld, WithheldId};
 use crate::sealed::Sealed;
+use crate::settings::Value;
 use crate::state::State;
 use crate::sync::{
     LinkCandidate, LinkDecision, Linking, PersonProblem, Presence, SourceLink, SourcePerson,
@@ -44,6 +53,7 @@ use crate::user::first_method::InvitationRequests;
 use crate::user::import::UsedUp;
 use crate::user::restriction::UserRestrictions;
 use crate::user::unconfirmed::{FileDigest, Narrowing, Unconfirmed};
+use crate::web::EntraAccount;
 
 additions! { V6:
     enum Command {
@@ -60,6 +70,8 @@ additions! { V6:
         403 => CloseGap(CloseGap),
         411 => NameReviewer(NameReviewer),
         412 => FinishReview(FinishReview),
+        430 => Reinstate(Reinstate),
+        431 => NoteExposure(NoteExposure),
     }
 
     enum Presence {
@@ -217,6 +229,51 @@ layouts! { V6:
     }
 
     struct SecretFingerprint([u8; 16])
+
+    struct NoteExposure {}
+
+    struct Reinstate {
+        item: WithheldId,
+    }
+
+    enum Withheld {
+        0 => Setting(Arc<str>, Option<Value>) where [groups: State::rename_in_withheld],
+        1 => Policy(PolicyId, Box<PolicyRules>)
+            where [times: "an administrator chooses the dates", groups: State::rename_in_withheld],
+        2 => Application(ClientId),
+        3 => ApplicationRules(ClientId, Box<Client>) where [
+            times: "an administrator chooses the dates",
+            secrets: "the copy has none",
+            groups: State::rename_in_withheld
+        ],
+        4 => Source(SourceId),
+        5 => Campaign(CampaignId, Box<Campaign>)
+            where [times: "an administrator chooses the dates", groups: State::rename_in_withheld],
+        6 => Role(Arc<str>, Arc<[Permission]>) where [text],
+        7 => GroupRole(GroupId, Grant) where [groups: State::rename_in_withheld],
+        8 => Key(AccessId, Box<Access>)
+            where [times: "the key ends when it would have", groups: State::rename_in_withheld],
+        9 => Token(DeviceId),
+        10 => User(UserId, UserLoss)
+            where [times: "see `UserLoss`", groups: State::rename_in_withheld],
+    }
+
+    enum UserLoss {
+        0 => Deleted(Option<Arc<SourceLink>>)
+            where [times: "`Reinstate` dates the link anew", groups: State::rename_in_withheld],
+        1 => Disabled,
+        2 => Blocked(Timestamp) where [times: "a block whose time was corrected stays"],
+        3 => EndDate(Option<Timestamp>) where [times: "an administrator chooses the date"],
+        4 => Password,
+        5 => Pin,
+        6 => Method(DeviceId),
+        7 => Membership(GroupId),
+        8 => StrictGroup(GroupId),
+        9 => Role(Grant) where [groups: State::rename_in_withheld],
+        10 => Exemption(ExemptionScope, UserExemption)
+            where [times: "an administrator chooses the date", text],
+        11 => EntraAccount(EntraAccount) where [text],
+    }
 
     struct FormerToken {
         used: UsedUp,

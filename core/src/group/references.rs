@@ -9,6 +9,7 @@ use crate::client::{Client, ClientKind, PolicyRules};
 use crate::command::{AddClient, ClientFields, Command, EditClient, GrantGroupRoles, GrantRoles};
 use crate::id::{AccessId, CampaignId, ClientId, GroupId, PolicyId, SourceId, UserId};
 use crate::node::NodeId;
+use crate::rewind::{UserLoss, Withheld};
 use crate::settings::Settings;
 use crate::state::State;
 
@@ -127,8 +128,25 @@ impl State {
                 self.change_link(member, |link| rename.in_set(&mut link.local_groups));
             }
         }
+        self.rename_in_withheld(&old, new);
         self.groups.change(id, |group| group.name = new.clone());
         self.follow_in_holds(id);
+    }
+
+    /// Renames a group in the copies that the review of a restore can give back.
+    pub(crate) fn rename_in_withheld(&mut self, old: &Arc<str>, new: &Arc<str>) {
+        let rename = Rename { old, new };
+        for (id, mut client) in self.withheld.clients.clone() {
+            rename.in_client(Arc::make_mut(&mut client));
+            self.withheld.clients.insert(id, client);
+        }
+        for (id, item) in self.withheld.items.clone() {
+            let mut renamed = Withheld::clone(&item);
+            rename.in_withheld(&mut renamed);
+            if renamed != *item {
+                self.withheld.items.insert(id, Arc::new(renamed));
+            }
+        }
     }
 
     fn rename_at(&mut self, index: u64, place: &GroupUse, rename: Rename<'_>) {
@@ -245,6 +263,38 @@ impl Rename<'_> {
 
     fn in_rules(self, rules: &mut PolicyRules) {
         rules.group_names_mut().for_each(|name| self.apply(name));
+    }
+
+    fn in_withheld(self, item: &mut Withheld) {
+        match item {
+            Withheld::Setting(key, _) => {
+                if let Some((switch, group)) = key.split_once(':')
+                    && Settings::group_of(key).is_some()
+                    && *group == **self.old
+                {
+                    *key = format!("{switch}:{}", self.new).into();
+                }
+            }
+            Withheld::Policy(_, rules) => self.in_rules(rules),
+            Withheld::ApplicationRules(_, client) => self.in_client(client),
+            Withheld::Campaign(_, campaign) => self.in_set(&mut campaign.groups),
+            Withheld::GroupRole(_, grant) | Withheld::User(_, UserLoss::Role(grant)) => {
+                self.in_set(&mut grant.groups);
+            }
+            Withheld::Key(_, key) => {
+                if let Holder::Application { groups, .. } = &mut key.holder {
+                    self.in_set(groups);
+                }
+            }
+            Withheld::User(_, UserLoss::Deleted(Some(link))) => {
+                self.in_set(&mut Arc::make_mut(link).local_groups);
+            }
+            Withheld::Application(_)
+            | Withheld::Source(_)
+            | Withheld::Role(..)
+            | Withheld::Token(_)
+            | Withheld::User(..) => {}
+        }
     }
 
     fn in_client(self, client: &mut Client) {

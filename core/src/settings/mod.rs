@@ -5,6 +5,7 @@
 
 mod message;
 mod portal;
+mod strictness;
 
 use std::sync::{Arc, LazyLock};
 
@@ -20,6 +21,7 @@ use crate::time::Timestamp;
 use crate::time_correction::Shift;
 use crate::user::{Method, User};
 pub use message::Words;
+pub use strictness::number_may_widen;
 
 /// One row of the table.
 #[derive(Debug, PartialEq, Eq)]

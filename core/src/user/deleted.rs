@@ -180,6 +180,7 @@ impl State {
         let Some(entry) = self.deleted.users.remove(&id) else { return };
         self.totals.last_sign_ins.remove(&id);
         self.annotations.remove(&id);
+        self.forget_withheld_from(id);
         self.retire_restrictions(id);
         for device in entry.user.devices.iter() {
             if self.deleted.devices.remove(device).is_some() {

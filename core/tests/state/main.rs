@@ -27,6 +27,7 @@ mod ldap;
 mod login;
 mod message;
 mod node;
+mod rewind;
 mod sync;
 mod user;
 mod web;

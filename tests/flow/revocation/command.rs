@@ -44,7 +44,7 @@ commands! {
         ForgetBrowsers ForgetGateway Found GiveAppKey HandIn HoldReply HoldUser InviteApp
         InvitePeople IssueAccessPass IssueLetter KeepAnswer LearnClient LearnServer LinkEntraByName
         LoseDevice NoteAccounting NoteActivity NoteAlerts NoteBackup NoteCoverage NoteDownload
-        NoteDrillRequests NoteFingerprints NoteForwarded NoteGateways NoteInvited NoteKeyOwners
+        NoteDrillRequests NoteExposure NoteFingerprints NoteForwarded NoteGateways NoteInvited NoteKeyOwners
         NoteMailTest NoteNotified NotePasskeySynced NoteProgress NoteReportMailed NoteTest NoteUse
         NoteVerification OpenPortalSession OpenRequest OpenSession PutCampaign PutCertificate
         PutDictionary PutPolicy PutRecording PutRole ReclaimLeases RecordIncidents RecordIncomplete

@@ -27,18 +27,24 @@ impl Apply for RemoveClient {
         if let Some((_, source)) = state.source_of_client(id) {
             return Err(Refusal::UsedBySource(source.name.clone()));
         }
-        let old = state.remove_client(id).ok_or(Refusal::ClientUnknown)?;
-        state.follow_gateway_client(id, &old);
-        state.accesses.end_keys_of(id);
-        state.accesses.at_clients.end_at(id, |_| true);
-        state.accesses.logouts.forget_client(id);
-        state.browsers.end_all_at(id);
-        state.campaigns.forget_client(id);
-        state.end_exemptions(|_, scope| scope == ExemptionScope::Client(id));
-        state.capabilities.retain_addresses(id, |_| false);
-        state.clients_revision = at.index;
+        state.clients.get(&id).ok_or(Refusal::ClientUnknown)?;
+        delete_application(state, at, id);
         Ok(())
     }
+}
+
+/// Removes the client `id`, if there is one, with its keys and all that it has granted.
+pub(crate) fn delete_application(state: &mut State, at: Moment, id: ClientId) {
+    let Some(old) = state.remove_client(id) else { return };
+    state.follow_gateway_client(id, &old);
+    state.accesses.end_keys_of(id);
+    state.accesses.at_clients.end_at(id, |_| true);
+    state.accesses.logouts.forget_client(id);
+    state.browsers.end_all_at(id);
+    state.campaigns.forget_client(id);
+    state.end_exemptions(|_, scope| scope == ExemptionScope::Client(id));
+    state.capabilities.retain_addresses(id, |_| false);
+    state.clients_revision = at.index;
 }
 
 impl Audited for RemoveClient {

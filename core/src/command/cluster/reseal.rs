@@ -34,6 +34,7 @@ impl Apply for Reseal {
                 && let Some(held) = secret_mut(state, *secret)
             {
                 *held = new.with_fingerprint(old.fingerprint());
+                state.follow_exposure(old, new);
             }
         }
         state.data_keys.revision = at.index;
@@ -68,9 +69,9 @@ fn secret_mut(state: &mut State, secret: Secret) -> Option<&mut Sealed> {
             .and_then(|password| password.nt_hash.as_mut()),
         Secret::DeviceKey(id) => state.stored_device_mut(id)?.key_mut(),
         Secret::AppToken(id) => state.stored_device_mut(id)?.token_mut().key_mut(),
-        Secret::ClientSecret(id) => Some(&mut state.client_mut(id)?.radius_mut()?.secret),
+        Secret::ClientSecret(id) => Some(&mut state.stored_client_mut(id)?.radius_mut()?.secret),
         Secret::PreviousClientSecret(id) => {
-            let radius = state.client_mut(id)?.radius_mut()?;
+            let radius = state.stored_client_mut(id)?.radius_mut()?;
             radius.previous_secret.as_mut().map(|previous| &mut previous.secret)
         }
         Secret::AuthorityKey => {

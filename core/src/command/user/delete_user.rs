@@ -29,63 +29,69 @@ impl DeleteUser {
 impl Apply for DeleteUser {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self { user: id } = *self;
-        let user = state.user(id).ok_or(Refusal::UserUnknown)?.clone();
+        state.user(id).ok_or(Refusal::UserUnknown)?;
         check_deletable(state, id)?;
-        let kept = state.deletion_record(id);
-        state.remember_all_names(id, &user);
-        for &id in user.devices.iter() {
-            // Another user can use a token with a serial number, so it goes back into stock.
-            match state.device(id).filter(|device| !device.serial.is_empty()) {
-                Some(token) => {
-                    let mut token = Device { user: None, ..Device::clone(token) };
-                    // The label may name the person, and a later erasure would not find it.
-                    if state.rules().expires_all_copies {
-                        token.label = "".into();
-                    }
-                    state.devices.insert(id, Arc::new(token));
-                }
-                None if kept.is_some() => {
-                    state.set_device_aside(id);
-                    state.reserve_token_key(id, &user);
-                }
-                None => drop(state.remove_device(id)),
-            }
-        }
-        end_challenges(state, at, id);
-        state.release_application_name(id, &user);
-        state.forget_chosen_username(&user);
-        state.unlink(id, at);
-        state.remove_name(&user.name);
-        state.forget_names(id);
-        state.administrators.remove(&id);
-        state.accesses.end_all_of(id, at.now);
-        state.enrolments.end_all_of(id);
-        state.revoke(id, AccountEvent::ShutOut);
-        state.revoked_before.remove(&id);
-        state.guesses.remove(&id);
-        state.denied_inputs.remove(&id);
-        state.habits.remove(&id);
-        state.help_calls.remove(&id);
-        state.campaigns.forget_user(id);
-        state.notices.forget(id);
-        state.entra_links.remove_all_of(id);
-        state.end_exemptions(|user, _| user == id);
-        match kept.zip(state.users.remove(&id)) {
-            // By now the record has lost its bypass and its link, but also its names.
-            Some((kept, last)) => {
-                let user = User { names: user.names.clone(), ..User::clone(&last) };
-                state.deleted.users.insert(id, Arc::new(DeletedUser { user, ..kept }));
-            }
-            None => {
-                state.totals.last_sign_ins.remove(&id);
-                state.annotations.remove(&id);
-                state.retire_restrictions(id);
-            }
-        }
-        state.follow_memberships(id, Some(&user));
-        state.disconnect_deleted(id);
+        delete_account(state, at, id);
         Ok(())
     }
+}
+
+/// Deletes the user `id`, if there is one, whatever speaks against it.
+pub(crate) fn delete_account(state: &mut State, at: Moment, id: UserId) {
+    let Some(user) = state.user(id).cloned() else { return };
+    let kept = state.deletion_record(id);
+    state.remember_all_names(id, &user);
+    for &id in user.devices.iter() {
+        // Another user can use a token with a serial number, so it goes back into stock.
+        match state.device(id).filter(|device| !device.serial.is_empty()) {
+            Some(token) => {
+                let mut token = Device { user: None, ..Device::clone(token) };
+                // The label may name the person, and a later erasure would not find it.
+                if state.rules().expires_all_copies {
+                    token.label = "".into();
+                }
+                state.devices.insert(id, Arc::new(token));
+            }
+            None if kept.is_some() => {
+                state.set_device_aside(id);
+                state.reserve_token_key(id, &user);
+            }
+            None => drop(state.remove_device(id)),
+        }
+    }
+    end_challenges(state, at, id);
+    state.release_application_name(id, &user);
+    state.forget_chosen_username(&user);
+    state.unlink(id, at);
+    state.remove_name(&user.name);
+    state.forget_names(id);
+    state.administrators.remove(&id);
+    state.accesses.end_all_of(id, at.now);
+    state.enrolments.end_all_of(id);
+    state.revoke(id, AccountEvent::ShutOut);
+    state.revoked_before.remove(&id);
+    state.guesses.remove(&id);
+    state.denied_inputs.remove(&id);
+    state.habits.remove(&id);
+    state.help_calls.remove(&id);
+    state.campaigns.forget_user(id);
+    state.notices.forget(id);
+    state.entra_links.remove_all_of(id);
+    state.end_exemptions(|user, _| user == id);
+    match kept.zip(state.users.remove(&id)) {
+        // By now the record has lost its bypass and its link, but also its names.
+        Some((kept, last)) => {
+            let user = User { names: user.names.clone(), ..User::clone(&last) };
+            state.deleted.users.insert(id, Arc::new(DeletedUser { user, ..kept }));
+        }
+        None => {
+            state.totals.last_sign_ins.remove(&id);
+            state.annotations.remove(&id);
+            state.retire_restrictions(id);
+        }
+    }
+    state.follow_memberships(id, Some(&user));
+    state.disconnect_deleted(id);
 }
 
 /// Refuses to delete a held user, the last owner, or somebody whom a source would add again without methods.

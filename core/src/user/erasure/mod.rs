@@ -75,6 +75,7 @@ impl State {
             self.forget_mentions(id, &self.whole_identity(id));
         }
         self.purge_deleted_user(id);
+        self.forget_withheld_from(id);
         self.privileges.forget_user(id);
         self.totals.last_sign_ins.remove(&id);
         self.attempts.forget_names(|attempt| attempt.user == Some(id));

@@ -240,7 +240,7 @@ impl State {
     }
 
     /// The user's name with its domain, as a UPN if there is one.
-    fn whole_name(&self, user: &User) -> SmolStr {
+    pub(crate) fn whole_name(&self, user: &User) -> SmolStr {
         let account = bare(&user.name);
         let names = self.whole_names(user).filter(|name| name.user == account);
         let whole = names.min_by_key(|name| name.has_netbios_domain());

@@ -13,6 +13,7 @@ mod people;
 mod phones;
 mod reminders;
 mod replication;
+mod rewind;
 mod runs;
 mod scim;
 

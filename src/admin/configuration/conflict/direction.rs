@@ -6,7 +6,7 @@ use serde_json::Value;
 use watchword_admin_kit::Result;
 use watchword_admin_kit::caller::owner::Transition;
 use watchword_api::{ConfigurationAction, ConfigurationChange};
-use watchword_core::settings::{self, Kind, Setting};
+use watchword_core::settings::{self, Kind, Setting, number_may_widen};
 use watchword_core::state::State;
 
 use crate::configuration::document;
@@ -38,53 +38,6 @@ const HARMLESS_SETTINGS: [&str; 15] = [
     "report.schedule",
     "sync.syncrepl",
     "syslog.framing",
-];
-const STRICTER_IF_HIGHER: [&str; 11] = [
-    "fraud.block_days",
-    "history.days",
-    "lockout.minutes",
-    "lockout.reset_minutes",
-    "notify.changes_by_others",
-    "passkey.wait_hours",
-    "password.length_min",
-    "pin.digits_min",
-    "pin.history",
-    "questions.asked",
-    "recovery.verify_caller",
-];
-const STRICTER_IF_LOWER: [&str; 22] = [
-    "app.seconds",
-    "bypass.seconds",
-    "call.seconds",
-    "challenge.seconds",
-    "clock.error_seconds_max",
-    "hotp.look_ahead",
-    "hotp.resync_counters",
-    "invitation.days",
-    "passkey.seconds",
-    "password.remembered_seconds",
-    "password.self_service",
-    "pin.weak",
-    "portal.apps_max",
-    "portal.open",
-    "portal.session_minutes",
-    "sign_in.seconds",
-    "soap.enabled",
-    "text.seconds",
-    "totp.drift_steps_max",
-    "totp.resync_steps",
-    "totp.window_steps",
-    "web.session_hours",
-];
-/// The same, but zero turns the limit off.
-const LIMITS: [&str; 7] = [
-    "console.idle_minutes",
-    "lockout.guess_budget",
-    "lockout.passcode_failures",
-    "lockout.password_failures",
-    "lockout.spray_names",
-    "pin.days",
-    "user.inactive_days",
 ];
 
 /// The fields of `change` that may widen access. `before` and `after` describe its record.
@@ -167,17 +120,5 @@ fn setting_may_widen(Transition { before, after }: &Transition, key: &str) -> bo
             new.to_string().split(',').any(|offer| offer != "none" && !was_offered(offer))
         }
         _ => true,
-    }
-}
-
-fn number_may_widen(key: &str, old: u64, new: u64) -> bool {
-    if STRICTER_IF_HIGHER.contains(&key) {
-        new < old
-    } else if STRICTER_IF_LOWER.contains(&key) {
-        new > old
-    } else if LIMITS.contains(&key) {
-        old != 0 && (new == 0 || new > old)
-    } else {
-        true
     }
 }

@@ -4,6 +4,7 @@
 
 mod action;
 mod facts;
+mod rewind;
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
