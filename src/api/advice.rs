@@ -101,6 +101,8 @@ pub enum Remedy {
     AddOwner,
     /// Schedule backups.
     ScheduleBackups,
+    /// List the secrets that must be replaced after a compromise.
+    ListExposedSecrets,
     /// Review the disconnects that wait or have failed.
     ReviewDisconnects,
     /// A step of a later release.
@@ -191,6 +193,7 @@ impl Remedy {
             Self::ReviewPolicy { policy } => format!("policy show {}", quoted(policy)),
             Self::AddOwner => "admin add USER --role owner".to_owned(),
             Self::ScheduleBackups => "backup-schedule set".to_owned(),
+            Self::ListExposedSecrets => "security exposed-secrets".to_owned(),
             Self::ReviewDisconnects => "gateway disconnects".to_owned(),
             Self::Other => return None,
         };

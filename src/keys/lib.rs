@@ -19,6 +19,7 @@ mod private_file;
 pub mod proof_of_possession;
 mod recovery_key;
 mod request_key;
+mod reseal;
 mod sealing;
 mod secret_file;
 pub mod signing;
@@ -48,6 +49,7 @@ pub use pkcs11::Pkcs11Error;
 pub use private_file::{create_private, is_private, read_private, remove_private, replace_private};
 pub use recovery_key::RecoveryKey;
 pub use request_key::RequestKey;
+pub use reseal::ResealError;
 pub use secret_file::SecretFile;
 
 use watchword_base::random::RandomError;

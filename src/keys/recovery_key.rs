@@ -5,9 +5,10 @@ use std::fmt;
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use data_encoding::BASE32_NOPAD_VISUAL;
 use watchword_base::random;
+use watchword_core::sealed::Sealed;
 use zeroize::Zeroizing;
 
-use crate::{KeyError, PassphraseKey};
+use crate::{DataKey, KeyError, Owner, PassphraseKey};
 
 /// Tells a generated key from a passphrase.
 const PREFIX: &str = "WWRK";
@@ -56,6 +57,14 @@ impl RecoveryKey {
     /// Whether it was generated.
     pub fn is_generated(&self) -> bool {
         self.is_generated
+    }
+
+    /// Seals it for the state, under the next data key.
+    ///
+    /// # Errors
+    /// When no random bytes can be drawn.
+    pub fn seal_under(&self, next: &DataKey) -> Result<Sealed, KeyError> {
+        next.sealing.seal(Owner::BackupPassphrase, &self.text)
     }
 
     /// Whether `typed` is this key.

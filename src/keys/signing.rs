@@ -6,12 +6,21 @@ use rcgen::{CertificateParams, DnType, IsCa, KeyPair, PKCS_RSA_SHA256, RsaKeySiz
 use time::{Duration, OffsetDateTime};
 use watchword_base::random;
 use watchword_core::time::Timestamp;
+use watchword_core::web::KeyPurpose;
 use zeroize::Zeroizing;
 
 use crate::KeyError;
 
 /// Gateways pin the certificate, and refuse it after its end. So it outlasts them.
 const LIFETIME: Duration = Duration::days(20 * 365);
+
+/// The common name in the certificate of a key.
+pub fn common_name(purpose: KeyPurpose) -> &'static str {
+    match purpose {
+        KeyPurpose::Tokens => "Watchword tokens",
+        KeyPurpose::Saml => "Watchword SAML",
+    }
+}
 
 /// A key that was just made.
 pub struct NewSigningKey {

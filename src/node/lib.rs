@@ -66,6 +66,7 @@ mod recover;
 mod reload;
 pub(crate) mod remote_management;
 pub(crate) mod renewal;
+pub mod restore;
 mod running;
 mod services;
 pub mod setup_stage;

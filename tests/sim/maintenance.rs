@@ -30,7 +30,7 @@ impl Handles {
     /// When a node does not answer.
     pub async fn rekey(self) -> Result<(), AdminError> {
         let mut begin = true;
-        while !self.admin.call(ReplaceDataKey { body: RekeySpec { begin } }).await?.is_finished {
+        while !self.admin.call(ReplaceDataKey { body: RekeySpec::step(begin) }).await?.is_finished {
             begin = false;
         }
         Ok(())

@@ -10,9 +10,9 @@ use smol_str::SmolStr;
 
 use crate::access::Access;
 use crate::access::key_owner::KeyOwner;
-use crate::backup::{BackupSchedule, Backups, NodeBackups};
 use crate::access::permission::Permission;
 use crate::access::role::Grant;
+use crate::backup::{BackupSchedule, Backups, NodeBackups};
 use crate::campaign::Campaign;
 use crate::campaign::outreach::NewCode;
 use crate::client::{Client, ExemptionScope, LdapClient, PolicyRules, SamlClient, UserExemption};
@@ -132,6 +132,7 @@ additions! { V6:
 
     struct UseKey {
         fingerprint_key: Option<Sealed> where [secrets: "the new key has sealed it"],
+        recovery_key: Option<Sealed> where [secrets: "the new key has sealed it"],
     }
 
     struct Transaction {

@@ -25,6 +25,7 @@ use std::sync::Arc;
 
 pub(crate) use self::withheld::WithheldList;
 pub use self::withheld::{UserLoss, Withheld, WithheldId};
+use crate::backup::Backups;
 use crate::command::{Checkpoint, Moment, Transactions};
 use crate::state::State;
 
@@ -81,10 +82,21 @@ impl Rewind {
         if state.settings.syslog_server() != last.settings.syslog_server() {
             state.forwarded = earlier.forwarded;
         }
+        // The nodes then generate another, which the operator is asked to save.
+        if has_other_recovery_key(&earlier, &last) {
+            state.backups = Backups::default();
+        }
         let is_resealed = state.secrets().all(|(_, sealed)| state.data_keys.is_current(sealed));
         state.data_keys.is_settled &= is_resealed;
         state
     }
+}
+
+/// A new data key changes only the seal, and a new interval only the revision.
+fn has_other_recovery_key(earlier: &State, last: &State) -> bool {
+    let schedules = earlier.backup_schedule().zip(last.backup_schedule());
+    schedules
+        .is_some_and(|(old, new)| old.passphrase != new.passphrase && old.revision != new.revision)
 }
 
 /// Says for each field which state it comes from. The steps of a rewind begin with this.

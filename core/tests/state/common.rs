@@ -480,6 +480,7 @@ pub(crate) fn use_key(n: u8, generation: u64, holders: &[u64]) -> Command {
         holders: holders.to_vec(),
         request_keys: Vec::new(),
         fingerprint_key: None,
+        recovery_key: None,
     }
     .into()
 }

@@ -93,6 +93,7 @@ fn rotate_data_key(replica: &mut Replica) {
         holders: vec![1],
         request_keys: vec![sealed_under(1)],
         fingerprint_key: None,
+        recovery_key: None,
     };
     replica.change(&root(), rotation);
 }

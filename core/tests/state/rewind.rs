@@ -5,7 +5,8 @@ use proptest::test_runner::RngSeed;
 use watchword_core::client::{ClientPolicy, FirstFactor, SecondFactor};
 use watchword_core::command::{
     AddClient, AddDevice, AddGroup, DeleteUser, EditClient, ErasePerson, NewDevice, NoteExposure,
-    PutClient, Reinstate, Reseal, ResealedSecret, RetireKeys, RevokeDevice,
+    PutClient, Reinstate, Reseal, ResealedSecret, RetireKeys, RevokeDevice, ScheduleBackups,
+    StopBackups,
 };
 use watchword_core::data_key::Secret;
 use watchword_core::exposure::ExposedSecret;
@@ -170,6 +171,22 @@ fn later_rotation_replaces_no_secret_and_is_unfinished_again() {
     let keys = *replica.state.data_keys();
     assert_eq!((keys.current, keys.is_settled), (sealed_under(2).key(), false));
     replica.finish_rotation(2);
+}
+
+#[test]
+fn recovery_key_that_was_replaced_later_counts_in_neither_version() {
+    let schedule = |n| ScheduleBackups {
+        every_hours: 6,
+        keep: 4,
+        passphrase: Some(sealed_under(n)),
+        is_generated: false,
+    };
+    let mut replica = Replica::default();
+    replica.change(&root(), schedule(1));
+    replica.rewind_after(|it| it.change(&root(), StopBackups {}));
+    assert!(replica.state.backup_schedule().is_some());
+    replica.rewind_after(|it| it.change(&root(), schedule(2)));
+    assert!(replica.state.awaits_default_backups());
 }
 
 #[test]

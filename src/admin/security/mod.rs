@@ -1,6 +1,7 @@
 //! The security check. `core` lists the gaps; this adds what the logs say about each, and recommends fixes.
 
 mod author;
+mod exposed;
 mod line;
 mod recommendation;
 

@@ -177,6 +177,7 @@ impl Review {
         if review.is_allowed(check, Permission::SeeUsers) {
             review.note(Code::SharedPhoneNumbers, Medium, shared_phone_numbers(state));
             review.note(Code::SharedTokenKeys, High, shared_token_keys(state));
+            review.note(Code::ExposedSecrets, High, exposed_secrets(state));
             review.note(Code::InactiveUsers, Low, inactive_users(check));
         }
         if review.is_allowed(check, Permission::SeeNodes) {
@@ -313,6 +314,15 @@ fn shared_token_keys(state: &State) -> Option<Failure> {
         finding: format!("Users whose token has another token's key: {}", listed(&names, "and")),
         why: "Each passcode works once for each of these tokens. Replace them.",
         remedy: Remedy::FindUsers { search: first.to_string() },
+    })
+}
+
+fn exposed_secrets(state: &State) -> Option<Failure> {
+    let count = super::exposed::list(state).len();
+    (count > 0).then(|| Failure {
+        finding: format!("Secrets from before a host was compromised: {count}"),
+        why: "The intruder may know them, and they work until you replace or remove them.",
+        remedy: Remedy::ListExposedSecrets,
     })
 }
 

@@ -194,6 +194,17 @@ pub struct NodeRelease {
 pub struct RekeySpec {
     /// Whether to begin if nothing is unfinished.
     pub begin: bool,
+    /// Whether a rotation that this step begins also replaces the recovery key with a generated one. Without
+    /// this, the old recovery key opens later backups, and with them the new data encryption key.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub new_recovery_key: bool,
+}
+
+impl RekeySpec {
+    /// A step that keeps the recovery key.
+    pub fn step(begin: bool) -> Self {
+        Self { begin, new_recovery_key: false }
+    }
 }
 
 /// How far a replacement of the data key is after a step.

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::Advice;
 use crate::operation::operations;
 use crate::state_word::state_words;
-use crate::wire::Json;
+use crate::wire::{Items, Json};
 
 /// The period whose sign-ins the check counts, in days. Today is one of them.
 pub const SECURITY_CHECK_DAYS: u64 = 30;
@@ -20,6 +20,25 @@ operations! {
         audience: Needs(SeeClients),
         answer: Json<SecurityReport>,
     }
+
+    /// List the secrets that were not replaced since a restore with a new identity.
+    ListExposedSecrets: GET "/security-check/exposed-secrets" {
+        audience: Needs(SeeClients),
+        also: SeeUsers & SeeSettings & SeeDirectories & SeeProviders & SeeNodes,
+        answer: Items<ExposedSecret>,
+    }
+}
+
+/// A secret that the intruder on a compromised host may know.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ExposedSecret {
+    /// Its kind, such as `application_secret`.
+    pub kind: ExposedSecretKind,
+    /// The user, application, directory, provider or setting that has it. Empty for the cluster's own keys,
+    /// and for a token in stock.
+    pub holder: String,
+    /// What tells it from others of that holder, such as a serial number or the ID of an API key.
+    pub detail: String,
 }
 
 /// The result of the security check, as far as the caller may see it.
@@ -135,6 +154,41 @@ state_words! {
         SelfServiceBypass = "self_service_bypass",
     }
 
+    /// The kind of an exposed secret. The most urgent comes first.
+    #[derive(PartialOrd, Ord)]
+    ExposedSecretKind {
+        /// The password of a directory's service account, or its shared secret.
+        DirectorySecret = "directory_secret",
+        /// An API key or SCIM token.
+        ApiKey = "api_key",
+        /// A RADIUS shared secret or an OpenID Connect client secret, or the previous one while it is valid.
+        ApplicationSecret = "application_secret",
+        /// The private key of the HTTPS certificate.
+        HttpsKey = "https_key",
+        /// The private key of the EAP certificate.
+        EapKey = "eap_key",
+        /// The keys of the ACME account and of its orders.
+        AcmeKey = "acme_key",
+        /// A key that signs for web applications.
+        SigningKey = "signing_key",
+        /// The recovery key.
+        RecoveryKey = "recovery_key",
+        /// The password or key of a provider.
+        ProviderSecret = "provider_secret",
+        /// A URL in the settings.
+        SecretUrl = "secret_url",
+        /// The key of a TOTP or HOTP token.
+        TokenKey = "token_key",
+        /// The key of the passcodes that the Watchword app shows.
+        AppPasscodes = "app_passcodes",
+        /// The hash of a local password.
+        Password = "password",
+        /// The hash of a PIN.
+        Pin = "pin",
+        /// The hashes of the answers to security questions.
+        SecurityAnswers = "security_answers",
+    }
+
     /// What is known about who set an exception.
     Provenance {
         /// The audit log has the change.
@@ -174,6 +228,8 @@ state_words! {
         InactiveUsers = "inactive_users",
         /// Several tokens have one secret key.
         SharedTokenKeys = "shared_token_keys",
+        /// Secrets from before a host was compromised still work.
+        ExposedSecrets = "exposed_secrets",
         /// Wrong passwords lock nobody out.
         NoPasswordLockout = "no_password_lockout",
         /// Wrong passcodes lock nobody out.

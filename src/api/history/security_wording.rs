@@ -1,7 +1,8 @@
 //! The words of the security check, which the console and the command line share.
 
 use crate::{
-    MfaException, MfaExceptionKind, Proportion, Provenance, SecurityCheckCode, SecurityReport,
+    ExposedSecretKind, MfaException, MfaExceptionKind, Proportion, Provenance, SecurityCheckCode,
+    SecurityReport,
 };
 
 /// One row of the export for auditors. A spreadsheet has one table, so all parts of the report share its columns.
@@ -172,6 +173,7 @@ impl SecurityCheckCode {
             Self::CallerUnverified => "Caller verification is required",
             Self::InvitationWithoutPassword => "Invitations require the password",
             Self::SharedTokenKeys => "Each token has its own key",
+            Self::ExposedSecrets => "No secret is marked as exposed",
             Self::InactiveUsers => "Inactive users are disabled",
             Self::NoPasswordLockout => "Password lockout is enabled",
             Self::NoPasscodeLockout => "Passcode lockout is enabled",
@@ -206,5 +208,30 @@ mod tests {
         let shares = [(0, 0), (1, 2), (99_999, 100_000), (3, 3)];
         let shown = shares.map(|(count, total)| Proportion { count, total }.percent());
         assert_eq!(shown, ["–", "50 %", "99.9 %", "100 %"]);
+    }
+}
+
+impl ExposedSecretKind {
+    /// Its name, and how to replace it.
+    pub fn wording(self) -> (&'static str, &'static str) {
+        match self {
+            Self::DirectorySecret => ("Directory credential", "Change it there, and enter it here"),
+            Self::ApiKey => ("API key", "Create a new key, and revoke this one"),
+            Self::ApplicationSecret => {
+                ("Application secret", "Generate a new secret, and revoke the previous one")
+            }
+            Self::HttpsKey => ("HTTPS private key", "Replace the certificate, and have it revoked"),
+            Self::EapKey => ("EAP private key", "Replace the certificate, and have it revoked"),
+            Self::AcmeKey => ("ACME key", "Set up ACME again, which generates new keys"),
+            Self::SigningKey => ("Signing key", "Add a new key, and remove this one"),
+            Self::RecoveryKey => ("Recovery key", "Replace it with the data encryption key"),
+            Self::ProviderSecret => ("Provider credential", "Change it there, and enter it here"),
+            Self::SecretUrl => ("URL in a setting", "Create a new URL, and enter it here"),
+            Self::TokenKey => ("Token key", "Remove the method, and enrol a new one"),
+            Self::AppPasscodes => ("App passcode key", "Enrol the app again"),
+            Self::Password => ("Local password", "Reset the password"),
+            Self::Pin => ("PIN", "Reset the PIN"),
+            Self::SecurityAnswers => ("Security answers", "Remove the questions"),
+        }
     }
 }

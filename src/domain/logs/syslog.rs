@@ -1,7 +1,11 @@
 //! Sends all logins and changes to a syslog server: RFC 5424 over TLS (RFC 5425) or TCP (RFC 6587).
 //!
 //! The leader reads them from its archive, and the log records how far it has come. The next leader
-//! goes on from there. So a record may arrive twice, with the same number, but none is left out.
+//! goes on from there. So a record may arrive twice, but none is left out.
+//!
+//! A receiver must be able to drop duplicates and to notice a loss. Numbers alone allow neither, because
+//! after a restore they count on from an earlier one. So each message has an `id` that follows from its record,
+//! and each number has a message, even if its record is not shown.
 //!
 //! Syslog has no acknowledgement. So each batch has a connection of its own, and counts as delivered
 //! when the server has answered its end (RFC 5425 section 4.4).
@@ -23,10 +27,13 @@ use watchword_base::{compiled_here, output};
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
 use watchword_core::command::NoteForwarded;
 use watchword_core::directory::Trust;
+use watchword_core::format::Format;
 use watchword_core::history::record::Record;
 use watchword_core::history::visibility::Visibility;
 use watchword_core::settings::Settings;
+use watchword_core::sha256::sha256_of;
 use watchword_core::state::State;
+use watchword_core::time::Timestamp;
 use watchword_delivery::Deliveries;
 use watchword_keys::tls;
 use watchword_keys::tls::parse_digests;
@@ -112,7 +119,6 @@ impl Syslog {
         let is_counted = settings.syslog_is_counted();
         let frames = off_thread(move || frames(&cluster, node, batch, is_counted)).await;
         let sent = match frames.map_err(|_| AdminError::UnexpectedResult)? {
-            Ok(frames) if frames.is_empty() => Ok(()),
             Ok(frames) => {
                 match tokio::time::timeout(TIMEOUT, self.deliver(&settings, &frames)).await {
                     Ok(sent) => sent.map_err(|error| chain(&error)),
@@ -169,26 +175,74 @@ fn frames(
     records: Range<u64>,
     is_counted: bool,
 ) -> Result<Vec<u8>, HistoryError> {
-    let (state, mut frames) = (cluster.state(), Vec::new());
-    let visibility = cluster.look(Visibility::of).with_any_time();
+    let state = cluster.state();
+    let mut batch = Batch::new(&state, node, records.start, is_counted);
     cluster.visit_visible_history(
-        &visibility,
-        records,
+        &Visibility::of(&state).with_any_time(),
+        records.clone(),
         Order::OldestFirst,
         None,
         |_| true,
         |number, record| {
-            if let Some((priority, time, kind, content)) = parts(&state, number, &record) {
-                let json = json!({"record": number, kind: content}).to_string();
-                let json = output::json(&json);
-                let message =
-                    format!("<{priority}>1 {time} node-{node} watchword - {kind} - {json}");
-                frames.extend(frame(&message, is_counted).bytes());
-            }
+            batch.add(number, &record);
             ControlFlow::Continue(())
         },
     )?;
-    Ok(frames)
+    batch.omit_until(records.end);
+    Ok(batch.frames)
+}
+
+/// The messages for consecutive numbers.
+struct Batch<'a> {
+    state: &'a State,
+    node: u64,
+    is_counted: bool,
+    /// The first number that has no message yet.
+    next: u64,
+    frames: Vec<u8>,
+}
+
+/// What a message says about its record.
+struct Message {
+    priority: u8,
+    time: Option<Timestamp>,
+    kind: &'static str,
+    content: Value,
+}
+
+impl<'a> Batch<'a> {
+    fn new(state: &'a State, node: u64, first: u64, is_counted: bool) -> Self {
+        Self { state, node, is_counted, next: first, frames: Vec::new() }
+    }
+
+    fn add(&mut self, number: u64, record: &Record) {
+        self.omit_until(number);
+        self.push(&record.encode(Format::NEWEST), message(self.state, number, record));
+    }
+
+    /// Stands in for records that were erased, have expired or are damaged.
+    fn omit_until(&mut self, end: u64) {
+        while self.next < end {
+            let omitted =
+                Message { priority: INFO, time: None, kind: "omitted", content: json!({}) };
+            self.push(&self.state.nodes().epoch().to_be_bytes(), omitted);
+        }
+    }
+
+    fn push(&mut self, identity: &[u8], Message { priority, time, kind, content }: Message) {
+        let Self { state, node, next: number, .. } = *self;
+        let hash = sha256_of(&[&number.to_be_bytes(), identity]);
+        let id = hash.first_chunk().copied().map_or(0, u128::from_be_bytes);
+        let epoch = state.nodes().epoch();
+        let json =
+            json!({"id": format!("{id:032x}"), "epoch": epoch, "record": number, kind: content});
+        let json = json.to_string();
+        let json = output::json(&json);
+        let time = time.map_or_else(|| "-".to_owned(), rfc3339);
+        let line = format!("<{priority}>1 {time} node-{node} watchword - {kind} - {json}");
+        self.frames.extend(frame(&line, self.is_counted).bytes());
+        self.next += 1;
+    }
 }
 
 /// Ends a message with a line feed, at which Splunk and Logstash split. The length includes it, so a
@@ -197,36 +251,78 @@ fn frame(message: &str, is_counted: bool) -> String {
     if is_counted { format!("{} {message}\n", message.len() + 1) } else { format!("{message}\n") }
 }
 
-/// Priority, time, kind and content of the message for a record.
-fn parts(state: &State, number: u64, record: &Record) -> Option<(u8, String, &'static str, Value)> {
-    Some(match record {
+fn message(state: &State, number: u64, record: &Record) -> Message {
+    let note = |kind, content| Message { priority: INFO, time: None, kind, content };
+    match record {
         Record::Attempt { number, attempt } => {
             let view = attempt::view(state, (*number, attempt), state.went_on(*number), None);
             let priority = if view.accepted || view.continued { INFO } else { NOTICE };
             let kind = if attempt.asker.is_login() { "login" } else { "confirmation" };
             let view = AttemptView { advice: String::new(), next_step: String::new(), ..view };
-            (priority, rfc3339(attempt.decided()), kind, json!(view))
+            Message { priority, time: Some(attempt.decided()), kind, content: json!(view) }
         }
         Record::Event(event) => {
-            (NOTICE, rfc3339(event.time), "change", json!(audit::view(number, event)))
+            let content = json!(audit::view(number, event));
+            Message { priority: NOTICE, time: Some(event.time), kind: "change", content }
         }
-        Record::WentOn { attempt, .. } => {
-            (INFO, "-".to_owned(), "continued", json!({"number": attempt}))
-        }
+        Record::WentOn { attempt, .. } => note("continued", json!({"number": attempt})),
         Record::Explained { attempt, text, .. } => {
-            (INFO, "-".to_owned(), "explained", json!({"number": attempt, "text": text}))
+            note("explained", json!({"number": attempt, "text": text}))
         }
-        Record::Signed(_) => return None,
-    })
+        Record::Signed(signed) => {
+            let digest = format!("{:?}", signed.digest);
+            note("signed", json!({"records": signed.records, "digest": digest}))
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use watchword_core::history::record::SignedDigest;
+
     use super::*;
 
     #[test]
     fn the_counted_bytes_of_a_message_end_with_a_line_feed() {
         assert_eq!(frame("<85>1 ü", true), "9 <85>1 ü\n");
         assert_eq!(frame("<85>1 ü", false), "<85>1 ü\n");
+    }
+
+    /// The JSON of the messages for the numbers 10 to 14, of which only these have records.
+    fn messages(records: &[(u64, Record)]) -> Vec<Value> {
+        let state = State::default();
+        let mut batch = Batch::new(&state, 1, 10, false);
+        records.iter().for_each(|(number, record)| batch.add(*number, record));
+        batch.omit_until(15);
+        let text = String::from_utf8(batch.frames).expect("text");
+        let json = |line: &str| serde_json::from_str(&line[line.find('{').expect("an object")..]);
+        text.lines().map(|line| json(line).expect("JSON")).collect()
+    }
+
+    fn went_on(attempt: u64) -> Record {
+        Record::WentOn { attempt, user: None }
+    }
+
+    #[test]
+    fn each_number_has_one_message() {
+        let signed =
+            SignedDigest { records: 3, digest: Default::default(), signatures: Vec::new() };
+        let all = messages(&[(11, Record::Signed(Box::new(signed))), (13, went_on(1))]);
+        let kinds = ["omitted", "signed", "omitted", "continued", "omitted"];
+        assert_eq!(all.len(), kinds.len());
+        for ((number, kind), message) in (10..).zip(kinds).zip(all) {
+            assert!(message["record"] == number && message[kind].is_object(), "{message}");
+        }
+    }
+
+    #[test]
+    fn id_repeats_only_for_the_same_record_under_the_same_number() {
+        let id = |number: u64, attempt| {
+            let all = messages(&[(number, went_on(attempt))]);
+            all.into_iter().find(|it| it["record"] == number).expect("a message")["id"].take()
+        };
+        assert_eq!(id(10, 1), id(10, 1));
+        assert_ne!(id(10, 1), id(10, 2));
+        assert_ne!(id(10, 1), id(11, 1));
     }
 }

@@ -18,9 +18,10 @@ use crate::host::service::how_to_run;
 
 #[derive(Args)]
 #[command(
-    group(ArgGroup::new("what").required(true)),
+    group(ArgGroup::new("what").required(true).multiple(true)),
     after_help = "Examples:\n  \
                   watchword rekey --rotate\n  \
+                  watchword rekey --new-recovery-key\n  \
                   watchword rekey --wrap --old-config /etc/watchword/watchword.toml.old\n\n\
                   --rotate distributes a new data encryption key to all nodes, re-encrypts all \
                   secrets and deletes the old key. Sign-ins are not interrupted. All nodes must \
@@ -34,9 +35,12 @@ pub(crate) struct RekeyArgs {
     /// Rotate the cluster's data encryption key without downtime; run it on any full node
     #[arg(long, group = "what")]
     rotate: bool,
+    /// Rotate, and replace the recovery key in the same step; use this if either key may be stolen
+    #[arg(long, group = "what", conflicts_with = "old_config")]
+    new_recovery_key: bool,
     /// Rewrap this node's data encryption key using the current "key" section of the configuration
     /// file; the node must be stopped
-    #[arg(long, group = "what", requires = "old_config")]
+    #[arg(long, group = "what", requires = "old_config", conflicts_with_all = ["rotate", "new_recovery_key"])]
     wrap: bool,
     /// Copy of the configuration file with the previous "key" section; used with --wrap
     #[arg(long, value_name = "FILE", conflicts_with = "rotate")]
@@ -48,21 +52,44 @@ pub(crate) struct RekeyArgs {
 pub(crate) fn run(args: &RekeyArgs) -> Done {
     match &args.old_config {
         Some(old) if args.wrap => sealing(&args.node, || wrap(&args.node, old)),
-        _ => rotate(&args.node),
+        _ => rotate(args),
     }
 }
 
-fn rotate(node: &NodeArgs) -> Done {
-    let node = Connection::open(node)?;
-    let step = |begin| node.call(ReplaceDataKey { body: RekeySpec { begin } });
-    let mut at = step(true)?;
+fn rotate(args: &RekeyArgs) -> Done {
+    let node = Connection::open(&args.node)?;
+    let first = RekeySpec { begin: true, new_recovery_key: args.new_recovery_key };
+    let mut has_begun = run_rotation(&node, first)?;
+    // An interrupted rotation may have kept the recovery key.
+    if !has_begun && args.new_recovery_key {
+        has_begun = run_rotation(&node, first)?;
+    }
+    if !has_begun {
+        return print_line(
+            "an interrupted key rotation was completed; to rotate the key again, rerun the command",
+        );
+    }
+    if args.new_recovery_key {
+        return print_line(
+            "the recovery key was replaced; save the new one: watchword recovery-key show",
+        );
+    }
+    print_note(
+        "the recovery key is unchanged, and opens later backups; after a theft, use --new-recovery-key",
+    );
+    Ok(())
+}
+
+/// Runs a rotation to its end. Returns whether the `first` step has begun it.
+fn run_rotation(node: &Connection, first: RekeySpec) -> Result<bool, Failure> {
+    let mut at = node.call(ReplaceDataKey { body: first })?;
     let has_begun = at.begun;
     let bar = progress_bar(at.secrets, "{pos} of {len} secrets  {elapsed}");
     while !at.is_finished {
         bar.set_length(at.secrets);
         bar.set_position(at.secrets.saturating_sub(at.left));
         let told = at.waits_for.take();
-        at = step(false)?;
+        at = node.call(ReplaceDataKey { body: RekeySpec::step(false) })?;
         if let Some(reason) = at.waits_for.as_ref().filter(|reason| told.as_ref() != Some(*reason))
         {
             bar.suspend(|| print_note(&format!("waiting: {reason}")));
@@ -70,12 +97,7 @@ fn rotate(node: &NodeArgs) -> Done {
     }
     bar.finish_and_clear();
     print_line(&replaced(&at))?;
-    if has_begun {
-        return Ok(());
-    }
-    print_line(
-        "an interrupted key rotation was completed; to rotate the key again, rerun the command",
-    )
+    Ok(has_begun)
 }
 
 /// Describes the result of a replacement.

@@ -135,6 +135,32 @@ fn inactive_users_are_named_until_they_are_disabled() {
 }
 
 #[test]
+fn exposed_secrets_are_counted_and_listed_until_they_are_gone() {
+    flow(async |at| {
+        at.client("vpn").await;
+        at.user("jo").with_hotp().await;
+        assert!(check(&at).await.passed.contains(&Code::ExposedSecrets));
+        at.propose(watchword_core::command::NoteExposure).await;
+        at.rekey().await;
+
+        let listed = at.perform(api::ListExposedSecrets {}).await.done();
+        let is_listed =
+            |kind, holder: &str| listed.iter().any(|it| it.kind == kind && it.holder == holder);
+        assert!(is_listed(api::ExposedSecretKind::ApplicationSecret, "vpn"), "{listed:?}");
+        assert!(is_listed(api::ExposedSecretKind::TokenKey, "jo"), "{listed:?}");
+        let mut tab = at.console("ann", "owner", &[]).await;
+        tab.open("/security").await;
+        assert_says(&tab, &format!("Secrets from before a host was compromised: {}", listed.len()));
+
+        let user = at.look(|state| state.named("jo").expect("jo").0);
+        at.propose(watchword_core::command::DeleteUser { user }).await;
+        tab.open("/security/exposed").await;
+        assert_says(&tab, "Application secret vpn");
+        assert!(!tab.page.text().contains("Token key"));
+    });
+}
+
+#[test]
 fn the_console_shows_the_check_and_exports_it_without_formulas() {
     flow(async |at| {
         company(&at).await;

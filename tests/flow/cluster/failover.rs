@@ -21,7 +21,7 @@ fn a_node_behind_a_stale_connection_is_not_taken_for_silent() {
         at.lead().await;
         let (one, other) = (at.node(1), at.node(2));
         one.break_connections_to(&other).await;
-        let body = api::RekeySpec { begin: true };
+        let body = api::RekeySpec::step(true);
         one.perform(api::ReplaceDataKey { body }).await.expect("all nodes get the new key");
 
         one.break_connections_to(&other).await;

@@ -112,9 +112,9 @@ fn wrong_responses_lock_the_user_out_as_wrong_passwords_do() {
 
 /// Replaces the data key.
 async fn rekey(admin: Admin) -> Result<(), AdminError> {
-    let mut at = admin.call(api::ReplaceDataKey { body: RekeySpec { begin: true } }).await?;
+    let mut at = admin.call(api::ReplaceDataKey { body: RekeySpec::step(true) }).await?;
     while !at.is_finished {
-        at = admin.call(api::ReplaceDataKey { body: RekeySpec { begin: false } }).await?;
+        at = admin.call(api::ReplaceDataKey { body: RekeySpec::step(false) }).await?;
     }
     Ok(())
 }

@@ -32,6 +32,7 @@ commands! {
     }
     others {
         FinishReview NameReviewer
+        NoteExposure Reinstate // No history has a restore. `core/tests/state/rewind.rs` checks these.
         ActivateApp AddDirectory AddFirstOwner AddGroup AddNote AddOwnerLink AddProvider AddSource
         AddTotals AdmitNode AdvanceDevice AdvanceMeasuredTime AdvanceOrder AnswerChallenge
         ApproveLeavers ApproveRecovery AskForPasskey AssignApplicationName BarImport BeginEnrolment
@@ -44,7 +45,7 @@ commands! {
         ForgetBrowsers ForgetGateway Found GiveAppKey HandIn HoldReply HoldUser InviteApp
         InvitePeople IssueAccessPass IssueLetter KeepAnswer LearnClient LearnServer LinkEntraByName
         LoseDevice NoteAccounting NoteActivity NoteAlerts NoteBackup NoteCoverage NoteDownload
-        NoteDrillRequests NoteExposure NoteFingerprints NoteForwarded NoteGateways NoteInvited NoteKeyOwners
+        NoteDrillRequests NoteFingerprints NoteForwarded NoteGateways NoteInvited NoteKeyOwners
         NoteMailTest NoteNotified NotePasskeySynced NoteProgress NoteReportMailed NoteTest NoteUse
         NoteVerification OpenPortalSession OpenRequest OpenSession PutCampaign PutCertificate
         PutDictionary PutPolicy PutRecording PutRole ReclaimLeases RecordIncidents RecordIncomplete

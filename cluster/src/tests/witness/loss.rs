@@ -136,8 +136,15 @@ async fn an_earlier_data_key_is_needed_until_the_witness_holds_nothing_under_it(
     sites
         .propose(
             NEAR,
-            UseKey { key, generation: 1, holders, request_keys: Vec::new(), fingerprint_key: None }
-                .into(),
+            UseKey {
+                key,
+                generation: 1,
+                holders,
+                request_keys: Vec::new(),
+                fingerprint_key: None,
+                recovery_key: None,
+            }
+            .into(),
         )
         .await;
     sites.propose(OTHER, Reseal { items: Vec::new() }.into()).await;

@@ -264,7 +264,7 @@ impl Audited for Reinstate {
     }
 
     fn action(&self) -> &'static str {
-        "restore.reinstate"
+        "restore_review.reinstate"
     }
 
     fn subject(&self, state: &State) -> Subject {

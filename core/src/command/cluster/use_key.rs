@@ -6,7 +6,7 @@ use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::access::receipt::EarlierKeys;
 use crate::command::audit::{Audited, Subject, Target};
-use crate::command::{Apply, Moment, Refusal};
+use crate::command::{Apply, Moment, Refusal, ScheduleBackups};
 use crate::data_key::DataKeys;
 use crate::limits::REPETITION_MS;
 use crate::mutant::Mutant;
@@ -32,6 +32,10 @@ pub struct UseKey {
     pub request_keys: Vec<Sealed>,
     /// The key of the [fingerprints](crate::fingerprint), sealed under this one.
     pub fingerprint_key: Option<Sealed>,
+    /// A generated recovery key, sealed under this one. Both change in one entry: backups hold the data key
+    /// under the recovery key, and the log holds the recovery key under the data key. So a thief of both would
+    /// learn whichever changed first.
+    pub recovery_key: Option<Sealed>,
 }
 
 impl UseKey {
@@ -41,7 +45,8 @@ impl UseKey {
 
 impl Apply for UseKey {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
-        let Self { key, generation, ref holders, ref request_keys, ref fingerprint_key } = *self;
+        let Self { key, generation, ref holders, ref request_keys, ref fingerprint_key, .. } =
+            *self;
         let keys = state.data_keys;
         if !keys.is_settled {
             return Err(Refusal::RotationUnfinished);
@@ -58,6 +63,16 @@ impl Apply for UseKey {
         // The node has read the state before the upgrade was finished.
         if fingerprint_key.is_none() && !state.fingerprints.tokens.is_empty() {
             return Err(Refusal::ChangedMeanwhile);
+        }
+        if let Some(recovery_key) = &self.recovery_key {
+            let schedule = state.backup_schedule().ok_or(Refusal::ChangedMeanwhile)?;
+            ScheduleBackups {
+                every_hours: schedule.every_hours,
+                keep: schedule.keep,
+                passphrase: Some(recovery_key.clone()),
+                is_generated: true,
+            }
+            .apply(state, at)?;
         }
         state.fingerprints.key.clone_from(fingerprint_key);
         // Nobody seals these again. Their users begin anew.
@@ -78,6 +93,9 @@ impl Apply for UseKey {
 
 impl Audited for UseKey {
     fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
+        if self.recovery_key.is_some() {
+            state.check_permission(actor, ScheduleBackups::PERMISSION, None)?;
+        }
         state.check_permission(actor, Self::PERMISSION, None)
     }
 
@@ -86,6 +104,8 @@ impl Audited for UseKey {
     }
 
     fn subject(&self, _: &State) -> Subject {
-        Subject::new("", Target::Cluster)
+        let target =
+            if self.recovery_key.is_some() { Target::BackupSchedule } else { Target::Cluster };
+        Subject::new("", target)
     }
 }

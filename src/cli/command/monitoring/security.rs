@@ -1,14 +1,16 @@
 //! `security check`: every way in without MFA, and what to tighten.
 
 use clap::{Args, Subcommand};
-use watchword_api::{CheckSecurity, Proportion, Remedy, SecurityReport, SecurityRow};
+use watchword_api::{
+    CheckSecurity, ListExposedSecrets, Proportion, Remedy, SecurityReport, SecurityRow,
+};
 use watchword_base::output::csv::{Cell, Dialect};
 
 use crate::terminal::output::{
     CsvArgs, Format, FormatArgs, Listing, counted, print_csv, print_json, print_line, print_lines,
     print_note, properties, table,
 };
-use crate::{Done, Failure, NodeArgs};
+use crate::{Done, Failure, ListArgs, NodeArgs};
 
 const INCOMPLETE: &str = "the node is still reading the logs; run the command again in a moment";
 
@@ -16,6 +18,9 @@ const INCOMPLETE: &str = "the node is still reading the logs; run the command ag
 pub enum SecurityCommand {
     /// List every way to sign in without MFA, and recommend stricter settings
     Check(SecurityCheckArgs),
+    /// List the secrets that are still to replace after `restore --new-identity`
+    #[command(after_help = "Example:\n  watchword security exposed-secrets")]
+    ExposedSecrets(ListArgs),
 }
 
 #[derive(Args)]
@@ -31,7 +36,29 @@ pub struct SecurityCheckArgs {
     csv: CsvArgs,
 }
 
-pub fn run(SecurityCommand::Check(args): SecurityCommand) -> Done {
+pub fn run(command: SecurityCommand) -> Done {
+    match command {
+        SecurityCommand::Check(args) => check(&args),
+        SecurityCommand::ExposedSecrets(args) => list_exposed_secrets(&args),
+    }
+}
+
+fn list_exposed_secrets(args: &ListArgs) -> Done {
+    let secrets = args.node.call(ListExposedSecrets {})?;
+    if secrets.is_empty() && args.format.format == Format::Table {
+        return print_line("no secret is marked as exposed");
+    }
+    args.format.print(&secrets, |secrets| {
+        let mut listing = table(&["SECRET", "HOLDER", "DETAIL", "NEXT STEP"]);
+        listing.add_rows(secrets.iter().cloned().map(|secret| {
+            let (name, step) = secret.kind.wording();
+            [name.to_owned(), secret.holder, secret.detail, step.to_owned()]
+        }));
+        listing
+    })
+}
+
+fn check(args: &SecurityCheckArgs) -> Done {
     let report = args.node.call(CheckSecurity {})?;
     match (args.csv.dialect(), args.format.format) {
         // Nobody must take such a file for whole.

@@ -22,7 +22,7 @@ use watchword_core::time::Timestamp;
 use watchword_core::web::{KeyPurpose, SigningKey};
 use watchword_core::{Command, Refusal};
 use watchword_keys::certificate::pem;
-use watchword_keys::signing::NewSigningKey;
+use watchword_keys::signing::{NewSigningKey, common_name};
 use watchword_keys::{KeyError, Owner};
 
 use crate::Applications;
@@ -125,7 +125,7 @@ async fn add_first_signing_key(caller: &Caller, state: &State, purpose: KeyPurpo
     // Two administrators who do this at once propose the same id, so only one key is added. The
     // authority makes it another id after a restore: applications cache keys by their ids.
     let authority = state.nodes().authority().ok_or(AdminError::NotFounded)?;
-    let parts: [&[u8]; 2] = [name(purpose).as_bytes(), &authority.certificate];
+    let parts: [&[u8]; 2] = [common_name(purpose).as_bytes(), &authority.certificate];
     let id = SigningKeyId(caller.keys.short_digest("first signing key", &parts)?);
     // A copy of the request skips this change, so it must not count as one of the request's.
     let context = ActorContext::new(caller.context.actor.clone(), &caller.context.from, None);
@@ -142,7 +142,7 @@ async fn add_signing_key(
     delay_ms: Option<u64>,
 ) -> Result<()> {
     let now = clock::now();
-    let made = off_thread(move || NewSigningKey::generate(name(purpose), now)).await;
+    let made = off_thread(move || NewSigningKey::generate(common_name(purpose), now)).await;
     let made = made.map_err(|_| KeyError::Sign)??;
     caller.follow_data_key().await?;
     let key = caller.keys.seal(Owner::SigningKey(id), &made.key)?;
@@ -154,14 +154,6 @@ async fn show_signing_key(caller: &Caller, id: &str) -> Result<SigningKeyView> {
     let state = caller.state().await?;
     let (id, key) = find(&state, id)?;
     Ok(view(&state, id, &key))
-}
-
-/// The common name in a certificate.
-fn name(purpose: KeyPurpose) -> &'static str {
-    match purpose {
-        KeyPurpose::Tokens => "Watchword tokens",
-        KeyPurpose::Saml => "Watchword SAML",
-    }
 }
 
 fn find(state: &State, id: &str) -> Result<(SigningKeyId, Arc<SigningKey>)> {

@@ -61,13 +61,16 @@ impl Handler<api::OrderCertificate> for Certificates {
         }
         let key_id = spec.key_id.as_deref().unwrap_or_default().trim();
         let known = here.filter(|here| key_id.is_empty() || *here.external_account == *key_id);
+        // This is how an administrator replaces the keys after a compromise.
+        let known = known.filter(|known| !state.is_exposed(&known.account_key));
         let (key, account_key) = acme_account_key(caller, known)?;
         let key_type = match spec.key_type {
             Some(CertificateKeyType::EcdsaP256) => AcmeKeyType::EcdsaP256,
             Some(CertificateKeyType::Rsa2048) => AcmeKeyType::Rsa2048,
             None => before.map(|it| it.key_type).unwrap_or_default(),
         };
-        let certificate_key = acme_certificate_key(caller, before, key_type).await?;
+        let kept = before.filter(|before| !state.is_exposed(&before.certificate_key));
+        let certificate_key = acme_certificate_key(caller, kept, key_type).await?;
         let binding = binding(key_id, spec.hmac_key.as_deref(), known.is_some())?;
         let fitting = ChallengeKind::fitting(&state.settings().app_url());
         let mut acme = Acme {

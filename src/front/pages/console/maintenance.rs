@@ -3,7 +3,8 @@
 use axum::routing::get;
 use watchword_api::{
     FinishUpgrade, NodeRelease, POSTPONEMENT_DAYS_MAX, PostponeUpgrade, Postponement,
-    PreviewUpgrade, RekeySpec, ReplaceDataKey, ShowUpgrade, UpgradeEffect, UpgradeEnd,
+    PreviewUpgrade, RekeySpec, ReplaceDataKey, ScheduleBackups, ShowUpgrade, UpgradeEffect,
+    UpgradeEnd,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -116,29 +117,34 @@ async fn rekey(cx: ConsoleRequest) -> PageResult {
     let what = "All nodes must be online. Sign-ins are not interrupted. Keep this page open until the \
      rotation completes; if it is interrupted, start it again. The old key can still decrypt \
      existing backups.";
-    cx.ask(
-        cx.warning(
-            "Rotate the data encryption key?".to_owned(),
-            what,
-            "Rotate data encryption key",
-            PAGE,
-        ),
-        async {
-            let step = |begin| cx.call(ReplaceDataKey { body: RekeySpec { begin } });
-            let mut at = step(true).await?;
-            while !at.is_finished {
-                if let Some(reason) = at.waits_for {
-                    let why =
-                        format!("the old key cannot be retired yet: {reason}. Try again later");
-                    return Err(PageError::refused(why));
-                }
-                at = step(false).await?;
+    let replace = Field::check("new_recovery_key", "Also replace the recovery key", false).hint(
+        "Select this if either key may be stolen. The recovery key opens later backups, too.",
+    );
+    let fields = cx.may::<ScheduleBackups>().then_some(replace);
+    let form = Form::new(&cx, "Rotate data encryption key", fields).dangerous().back(PAGE);
+    let view =
+        View::new("Rotate the data encryption key?").with(Card::of(Text::new(what)).with(form));
+    cx.ask(view, async {
+        let new_recovery_key = cx.form().has("new_recovery_key");
+        let first = RekeySpec { begin: true, new_recovery_key };
+        let mut at = cx.call(ReplaceDataKey { body: first }).await?;
+        let has_begun = at.begun;
+        while !at.is_finished {
+            if let Some(reason) = at.waits_for {
+                let why = format!("the old key cannot be retired yet: {reason}. Try again later");
+                return Err(PageError::refused(why));
             }
-            cx.done(
-                PAGE,
-                "Data encryption key rotated. All secrets are now encrypted with the new key.",
-            )
-        },
-    )
+            at = cx.call(ReplaceDataKey { body: RekeySpec::step(false) }).await?;
+        }
+        let rotated = "Data encryption key rotated. All secrets are now encrypted with the new key.";
+        if !new_recovery_key {
+            return cx.done(PAGE, &format!("{rotated} The recovery key is unchanged."));
+        }
+        if !has_begun {
+            let why = "an interrupted rotation was completed first. Rotate again to replace the recovery key";
+            return Err(PageError::refused(why));
+        }
+        cx.done("backups", &format!("{rotated} Save the new recovery key."))
+    })
     .await
 }

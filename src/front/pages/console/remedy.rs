@@ -83,6 +83,9 @@ pub(super) fn action(cx: &ConsoleRequest, remedy: &Remedy) -> Option<Action> {
         Remedy::ScheduleBackups => {
             link("Schedule backups", "backups/schedule", api::ScheduleBackups::NEEDS)
         }
+        Remedy::ListExposedSecrets => {
+            link("View secrets", "security/exposed", api::ListExposedSecrets::NEEDS)
+        }
         Remedy::ReviewDisconnects => Destination::disconnects().link(cx),
         Remedy::Other => None,
     }

@@ -3,8 +3,9 @@
 use askama::Template;
 use axum::routing::get;
 use watchword_api::{
-    CheckSecurity, ListSettings, ListUsers, MfaException, MfaExceptionKind, SecurityRecommendation,
-    SecurityReport, SecurityRow, SecuritySeverity, UserStatus,
+    CheckSecurity, ExposedSecret, ListExposedSecrets, ListSettings, ListUsers, MfaException,
+    MfaExceptionKind, SecurityRecommendation, SecurityReport, SecurityRow, SecuritySeverity,
+    UserStatus,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -32,6 +33,8 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::new("/security", CheckSecurity::NEEDS, get(show)),
         Route::new("/security/export", CheckSecurity::NEEDS, get(export)),
+        Route::new("/security/exposed", ListExposedSecrets::NEEDS, get(exposed)),
+        Route::new("/security/exposed/export", ListExposedSecrets::NEEDS, get(export_exposed)),
     ]
 }
 
@@ -68,6 +71,37 @@ async fn export(cx: ConsoleRequest) -> PageResult {
     };
     let table = Table::new(&SecurityRow::HEADINGS, report.rows().into_iter().map(cells));
     csv_export::table("security-check", &table)
+}
+
+async fn exposed(cx: ConsoleRequest) -> PageResult {
+    let secrets = cx.call(ListExposedSecrets {}).await?;
+    let table = exposed_table(secrets.iter().take(ROWS_MAX));
+    let all = secrets.len();
+    let more = format!("Showing the first {ROWS_MAX} rows. Export the list to see all {all}.");
+    let card = Card::of(table.otherwise("No secret is marked as exposed."))
+        .with_all((all > ROWS_MAX).then(|| Text::quiet(more)));
+    let view = View::new("Exposed secrets")
+        .lead("These secrets are from before a host was compromised. Each is listed until you replace or remove it.")
+        .offering([Action::link("Export CSV", "security/exposed/export")]);
+    cx.show(view.with(card))
+}
+
+async fn export_exposed(cx: ConsoleRequest) -> PageResult {
+    let secrets = cx.call(ListExposedSecrets {}).await?;
+    csv_export::table("exposed-secrets", &exposed_table(secrets.iter()))
+}
+
+fn exposed_table<'a>(secrets: impl Iterator<Item = &'a ExposedSecret>) -> Table {
+    let row = |secret: &ExposedSecret| {
+        let (name, step) = secret.kind.wording();
+        vec![
+            Cell::text(name),
+            Cell::text(&secret.holder),
+            Cell::text(&secret.detail),
+            Cell::text(step),
+        ]
+    };
+    Table::new(&["Secret", "Holder", "Detail", "Next step"], secrets.map(row))
 }
 
 fn figures(report: &SecurityReport) -> Figures {

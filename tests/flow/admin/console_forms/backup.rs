@@ -152,6 +152,25 @@ fn an_unchanged_schedule_pushes_out_no_backup() {
 }
 
 #[test]
+fn new_recovery_key_comes_in_the_entry_that_begins_the_rotation() {
+    flow(async |at| {
+        let rotate =
+            || api::ReplaceDataKey { body: api::RekeySpec { begin: true, new_recovery_key: true } };
+        at.perform(hourly(9, Some(PASSPHRASE))).await.done();
+        let before = at.look(|state| state.backup_schedule().cloned()).expect("a schedule");
+        assert!(at.perform(rotate()).await.done().begun);
+        let (after, keys) = at.look(|state| (state.backup_schedule().cloned(), *state.data_keys()));
+        let after = after.expect("a schedule");
+        assert_eq!((after.revision, after.passphrase.key()), (keys.revision, keys.current));
+        assert!(after.is_key_unsaved && after.keep == before.keep);
+
+        at.rekey().await;
+        at.perform(api::StopBackups {}).await.done();
+        assert!(at.perform(rotate()).await.refused().contains("no recovery key"));
+    });
+}
+
+#[test]
 fn the_passphrase_outlives_a_change_of_the_schedule_a_new_data_key_and_a_restore() {
     flow(async |at| {
         let folder = TempDir::new().done();

@@ -35,7 +35,7 @@ fn the_old_data_key_stays_until_the_witness_holds_nothing_under_it() {
 fn a_site_that_has_missed_a_rekey_gets_the_state_from_the_witness() {
     flow_with_witness(async |sites| {
         let TwoSites { frankfurt, dublin, witness, .. } = &sites;
-        frankfurt.perform(api::ReplaceDataKey { body: RekeySpec { begin: true } }).await.done();
+        frankfurt.perform(api::ReplaceDataKey { body: RekeySpec::step(true) }).await.done();
         let known = dublin.replica_status().last_log;
         dublin.kill().await;
         assert_eq!(sites.login(frankfurt, 0).await, Accepted);

@@ -74,6 +74,7 @@ const PHRASES: &[(&str, &str)] = &[
     ("provider.test", "sent a test through the provider {}"),
     ("rekey.begin", "started data encryption key rotation"),
     ("rekey.finish", "completed data encryption key rotation"),
+    ("restore_review.reinstate", "undid a revocation that the restore had kept, for {}"),
     ("session.end_others", "revoked {}’s other sessions"),
     ("session.end", "revoked all of {}’s sessions"),
     ("settings.set", "updated settings"),

@@ -62,6 +62,7 @@ const CHAPTERS: &[(&str, &str)] = &[
     ("recoveries", "users/recovery"),
     ("reports", "operations/reports"),
     ("reports/move", "migration/phased"),
+    ("security/exposed", "security/compromised-host"),
     ("security", "security/security-check"),
     ("settings", "reference/settings"),
     ("settings/mails", "methods/email"),

@@ -1,0 +1,3 @@
+//! Restores a cluster from its backups.
+
+pub mod new_keys;
