@@ -165,6 +165,7 @@ modules! {
     cluster::lease,
     cluster::backup_schedule,
     cluster::maintenance,
+    cluster::kept_revocation,
     cluster::restore_review,
     system::certificate,
     gateway::redundancy,

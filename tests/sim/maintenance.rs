@@ -12,6 +12,17 @@ pub struct Backup {
     pub(crate) index: u64,
 }
 
+impl Backup {
+    /// What `restore --until` makes of it, if `earlier` is the state at that time.
+    ///
+    /// # Errors
+    /// When its state is damaged.
+    pub fn rewound(self, earlier: watchword_core::State) -> anyhow::Result<Self> {
+        let last = watchword_core::State::decode(&self.state)?;
+        Ok(Self { state: last.rewound(earlier).encode()?, ..self })
+    }
+}
+
 impl Handles {
     /// Backs the cluster up, for [`ClusterSetup::restore`](crate::cluster_setup::ClusterSetup::restore).
     ///

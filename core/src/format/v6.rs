@@ -31,10 +31,10 @@ use crate::format::layout::{additions, layouts};
 use crate::gap::review::{Review, ReviewItem};
 use crate::gap::{Gap, GapCause, GapState, TotpFence};
 use crate::gateway::{AccountingEvent, GatewaySession};
-use crate::login::attempt::Reason;
 use crate::id::{
     AccessId, CampaignId, ClientId, DeviceId, GroupId, ObjectId, PolicyId, SourceId, UserId,
 };
+use crate::login::attempt::Reason;
 use crate::node::NodeId;
 use crate::persistent_map::OrdMap;
 use crate::rewind::{UserLoss, Withheld, WithheldId};

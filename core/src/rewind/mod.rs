@@ -68,8 +68,9 @@ impl Rewind {
         for item in withheld {
             state.withheld.push(item);
         }
-        for (person, _) in last.history.erased() {
-            if last.stored_user(person).is_none() {
+        // Somebody may have been erased whom the earlier state knew only by name.
+        for (person, until) in last.history.erased() {
+            if last.is_erased(person) && earlier.history.erased.get(&person) != Some(&until) {
                 state.forget_person(person);
             }
         }
@@ -202,6 +203,8 @@ fn combined(earlier: State, last: State) -> State {
         totals: last.totals,
         privileges: last.privileges,
         nodes: last.nodes,
+        erasure: last.erasure,
+        gap_state: last.gap_state,
 
         // Only nodes make these keys, so an intruder knows no more of a later one. An earlier one may have
         // been replaced because it was stolen.

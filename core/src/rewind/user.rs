@@ -23,8 +23,11 @@ pub(super) fn narrow(rewind: &mut Rewind) {
             let losses = narrow_user(rewind, id, last_user, &strict);
             rewind.withheld.extend(losses.into_iter().map(|loss| Withheld::User(id, loss)));
         } else {
-            // The user was erased, or deleted too long ago.
             delete_account(&mut rewind.state, rewind.at, id);
+            // Otherwise the user was deleted too long ago.
+            if last.is_erased(id) {
+                rewind.state.forget_person(id);
+            }
             rewind.state.purge_deleted_user(id);
         }
     }

@@ -3,6 +3,7 @@
 pub(crate) mod backup_schedule;
 pub(crate) mod headroom;
 pub(crate) mod join_command;
+pub(crate) mod kept_revocation;
 pub(crate) mod lease;
 pub(crate) mod lease_wording;
 pub(crate) mod maintenance;

@@ -93,6 +93,9 @@ pub struct RestoreReview {
     pub applications: u64,
     /// How many exemptions of users there are.
     pub exemptions: u64,
+    /// How many later revocations `restore --until` has kept. Finishing the review makes them final.
+    #[serde(default)]
+    pub kept_revocations: u64,
 }
 
 /// A period whose changes and sign-ins may be missing.

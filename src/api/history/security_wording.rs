@@ -199,18 +199,6 @@ impl SecurityCheckCode {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_share_is_never_rounded_up_to_all() {
-        let shares = [(0, 0), (1, 2), (99_999, 100_000), (3, 3)];
-        let shown = shares.map(|(count, total)| Proportion { count, total }.percent());
-        assert_eq!(shown, ["–", "50 %", "99.9 %", "100 %"]);
-    }
-}
-
 impl ExposedSecretKind {
     /// Its name, and how to replace it.
     pub fn wording(self) -> (&'static str, &'static str) {
@@ -233,5 +221,17 @@ impl ExposedSecretKind {
             Self::Pin => ("PIN", "Reset the PIN"),
             Self::SecurityAnswers => ("Security answers", "Remove the questions"),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_share_is_never_rounded_up_to_all() {
+        let shares = [(0, 0), (1, 2), (99_999, 100_000), (3, 3)];
+        let shown = shares.map(|(count, total)| Proportion { count, total }.percent());
+        assert_eq!(shown, ["–", "50 %", "99.9 %", "100 %"]);
     }
 }

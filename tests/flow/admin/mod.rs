@@ -18,6 +18,7 @@ mod problems;
 mod records;
 pub(crate) mod repetition;
 mod restore_review;
+mod restore_until;
 mod rights;
 mod security;
 mod settings;

@@ -27,12 +27,12 @@ async fn long_gap(at: &Scene) {
     at.propose(CloseGap { node: at.node_id(), gap }).await;
 }
 
-async fn user_with_token(at: &Scene, name: &str) -> User {
+pub(super) async fn user_with_token(at: &Scene, name: &str) -> User {
     at.user(name).with_password(PASSWORD).with_hotp().await
 }
 
 /// Signs in with the two passcodes that a token needs after the gap.
-async fn console(at: &Scene, name: &str, user: &User) -> Tab {
+pub(super) async fn console(at: &Scene, name: &str, user: &User) -> Tab {
     let mut tab = at.tab(Pages::Console);
     tab.go(tab.to("/sign-in", Some(format!("username={name}&password={PASSWORD}")))).await;
     press(&mut tab, "Continue", &[("answer", &user.passcode(20))]).await;
@@ -46,7 +46,7 @@ async fn has_alert(at: &Scene) -> bool {
     all.iter().any(|alert| alert.code == Some(AlertCode::RestoreNeedsReview))
 }
 
-fn finish(keep: Option<Vec<String>>, keep_all: bool) -> api::FinishRestoreReview {
+pub(super) fn finish(keep: Option<Vec<String>>, keep_all: bool) -> api::FinishRestoreReview {
     api::FinishRestoreReview { body: ReviewDecision { keep, keep_all, version: None } }
 }
 

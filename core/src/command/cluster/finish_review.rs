@@ -67,6 +67,7 @@ impl Apply for FinishReview {
             }
         }
         next.gap_state.review = None;
+        next.forget_all_withheld();
         *state = next;
         Ok(())
     }

@@ -6,6 +6,7 @@ pub mod console_code;
 pub mod drill;
 pub mod gateways;
 pub mod join_tokens;
+mod kept_revocations;
 pub mod members;
 pub mod restore_review;
 pub mod site;

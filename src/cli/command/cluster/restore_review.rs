@@ -6,6 +6,7 @@ use watchword_api::{
     ReviewerSpec, ShowRestoreReview,
 };
 
+use super::kept_revocations::{self, ReinstateArgs, RevocationsArgs};
 use crate::client::connection::Connection;
 use crate::terminal::confirm::YesArgs;
 use crate::terminal::output::{Format, FormatArgs, counted, print_json, print_line, table};
@@ -20,6 +21,10 @@ pub enum RestoreReviewCommand {
     #[command(after_help = "Example:\n  watchword restore-review owner mara\n\n\
         Run this on a node. Choose someone you know to be an owner today.")]
     Owner(OwnerArgs),
+    /// List the later revocations that `restore --until` has kept
+    Revocations(RevocationsArgs),
+    /// Undo such revocations, and get deleted or disabled users back with their methods
+    Reinstate(ReinstateArgs),
     /// Finish the review; what is not kept is revoked
     Finish(FinishArgs),
 }
@@ -75,6 +80,8 @@ pub fn run(command: RestoreReviewCommand) -> Done {
                 args.user
             ))
         }
+        RestoreReviewCommand::Revocations(args) => kept_revocations::list(&args),
+        RestoreReviewCommand::Reinstate(args) => kept_revocations::reinstate(&args),
         RestoreReviewCommand::Finish(args) => finish(&args),
     }
 }
@@ -83,6 +90,12 @@ fn show(review: &RestoreReview, format: FormatArgs) -> Done {
     for gap in &review.gaps {
         print_line(&format!("{} from {}. {}", gap.cause_name(), gap.source, gap.warning()))?;
         gap.doubts.iter().try_for_each(|doubt| print_line(&format!("  {doubt}")))?;
+    }
+    if review.kept_revocations > 0 {
+        heading(&format!(
+            "The restore kept {}. To list them, run: watchword restore-review revocations",
+            counted(review.kept_revocations, "later revocation")
+        ))?;
     }
     heading("1. Check for leavers")?;
     format.print(&review.sources, |sources| {
@@ -151,6 +164,10 @@ fn finish(args: &FinishArgs) -> Done {
     if !revoked.is_empty() {
         let holders: Vec<_> = revoked.into_iter().map(HeldItem::holder).collect();
         args.yes.confirm(|| Ok(format!("Revoke these: {}?", holders.join(", "))))?;
+    }
+    if review.kept_revocations > 0 {
+        let revocations = counted(review.kept_revocations, "later revocation");
+        args.yes.confirm(|| Ok(format!("Make {revocations} final?")))?;
     }
     let keep = if args.keep_all { None } else { Some(args.keep.clone()) };
     let body = ReviewDecision { keep, keep_all: args.keep_all, version: Some(review.version) };

@@ -1,6 +1,8 @@
 //! The [review of a long gap](watchword_core::gap::review): its operations and its alert.
 
 mod item;
+mod revocation_wording;
+mod revocations;
 mod users;
 
 use watchword_admin_kit::find::find_user;
@@ -29,6 +31,7 @@ impl Handler<api::ShowRestoreReview> for RestoreReviews {
 #[compiled_here]
 impl Handler<api::NameRestoreReviewer> for RestoreReviews {
     async fn handle(&self, caller: &Caller, op: api::NameRestoreReviewer) -> Result<RestoreReview> {
+        revocations::reinstate_owner(caller, &op.body.username).await?;
         let (user, _) = find_user(&caller.state().await?, &op.body.username)?;
         caller.propose(NameReviewer { user }.into()).await?;
         Ok(view(&caller.state().await?))
@@ -98,6 +101,7 @@ fn view(state: &State) -> RestoreReview {
         unconfirmed_users: users::unconfirmed(state, review),
         applications: state.clients().filter(|(id, _)| built_in(*id).is_none()).count() as u64,
         exemptions: state.user_exemptions().count() as u64,
+        kept_revocations: state.withheld().count() as u64,
     }
 }
 

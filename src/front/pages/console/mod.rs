@@ -17,6 +17,7 @@ mod directory;
 mod gateway;
 mod group;
 mod impact;
+mod kept_revocations;
 mod mail;
 mod maintenance;
 mod manual;
@@ -148,6 +149,7 @@ fn routes() -> impl Iterator<Item = Route> {
         recording::routes,
         maintenance::routes,
         backup::routes,
+        kept_revocations::routes,
         restore_review::routes,
         token::routes,
         administrator::routes,

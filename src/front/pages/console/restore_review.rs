@@ -16,7 +16,7 @@ use crate::console::component::{
 use crate::console::people::person;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
-use crate::console::{alerts, source};
+use crate::console::{alerts, kept_revocations, source};
 
 pub(super) const PAGE: &str = "backups/review";
 const TITLE: &str = "Review the restore";
@@ -44,6 +44,7 @@ async fn review(cx: ConsoleRequest) -> PageResult {
     }
     let view = View::new(TITLE)
         .with(summary(&review))
+        .with_all(kept_revocations::card(&review))
         .with(leavers(&cx, &review))
         .with(privileges(&cx, &review))
         .with(other_changes(&review, &alerts))
@@ -208,7 +209,10 @@ fn confirm(cx: &ConsoleRequest, review: &RestoreReview) -> PageResult {
     let table = Table::new(&["To be revoked", "Permission"], revoked.iter().map(row));
     let text =
         format!("{} will be kept, and {} revoked. All holds end.", kept.len(), revoked.len());
+    let later = counted(review.kept_revocations, "later revocation", "later revocations");
+    let later = Text::new(format!("{later} can then no longer be undone here."));
     let card = Card::of(Text::new(text))
+        .with_all((review.kept_revocations > 0).then_some(later))
         .with(table.otherwise("Nothing will be revoked."))
         .with(Form::next_step(cx, "Finish review", fields).back(PAGE));
     cx.show(View::new("Finish the review?").with(card))
