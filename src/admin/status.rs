@@ -42,6 +42,7 @@ impl Admin {
             api: api_listener(self, &state),
             https: self.services.certificates.own_https(&state, &self.host.certificates),
             alone: leases(self, &state),
+            backup: self.services.backups.own_status(self, &state),
             ..replica_status(&self.cluster, self.host.data_dir.as_deref())
         };
         // Balancers must go on sending clients to a deputy that is alone.
@@ -60,5 +61,10 @@ impl Admin {
             .filter_map(|(name, shown)| certificate(name, &shown.chain()));
         status.certificates.extend(shown);
         status
+    }
+
+    /// The gauges of this node's backups, by name. There are none while backups are off.
+    pub fn backup_gauges(&self) -> Vec<(&'static str, u64)> {
+        self.services.backups.gauges(self)
     }
 }

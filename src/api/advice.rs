@@ -103,6 +103,8 @@ pub enum Remedy {
     ScheduleBackups,
     /// List the secrets that must be replaced after a compromise.
     ListExposedSecrets,
+    /// Save the recovery key, and confirm it.
+    SaveRecoveryKey,
     /// Review the disconnects that wait or have failed.
     ReviewDisconnects,
     /// A step of a later release.
@@ -194,6 +196,7 @@ impl Remedy {
             Self::AddOwner => "admin add USER --role owner".to_owned(),
             Self::ScheduleBackups => "backup-schedule set".to_owned(),
             Self::ListExposedSecrets => "security exposed-secrets".to_owned(),
+            Self::SaveRecoveryKey => "recovery-key show".to_owned(),
             Self::ReviewDisconnects => "gateway disconnects".to_owned(),
             Self::Other => return None,
         };

@@ -7,9 +7,11 @@ pub mod backup_file;
 mod file_name;
 mod folder;
 mod folder_thread;
+mod mirrored_file;
 mod monitor;
 
 pub use file_name::{FileKind, FileName};
 pub use folder::{Folder, FolderError, ListedFile, SimulatedShare};
 pub use folder_thread::FolderThread;
+pub use mirrored_file::{MirroredFile, MirroredKind, content_version};
 pub use monitor::{BackupMonitor, BackupStatus};

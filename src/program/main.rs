@@ -111,6 +111,11 @@ enum Command {
     /// Manage scheduled backups
     #[command(subcommand)]
     BackupSchedule(cluster::backup_schedule::BackupScheduleCommand),
+    /// Show, confirm or replace the recovery key of the backups
+    #[command(subcommand)]
+    RecoveryKey(cluster::recovery_key::RecoveryKeyCommand),
+    /// Keep a copy of the backups that the cluster cannot change
+    Mirror(host::mirror::MirrorArgs),
     /// Verify a backup
     Verify(host::backup::VerifyArgs),
     /// Create the first node of a new cluster from a backup
@@ -280,6 +285,8 @@ fn run(command: Command) -> Done {
         Command::Restore(args) => {
             host::ownership::making(&args.node, || host::backup::restore(&args))
         }
+        Command::RecoveryKey(command) => cluster::recovery_key::run(command),
+        Command::Mirror(args) => host::mirror::run(&args),
         Command::User(command) => users::user::run(command),
         Command::Recovery(command) => users::recoveries::run(command),
         Command::Group(command) => users::groups::run(command),

@@ -53,6 +53,8 @@ const TOPICS: &[Topic] = &[
         commands: &[
             "backup",
             "backup-schedule",
+            "recovery-key",
+            "mirror",
             "verify",
             "restore",
             "recover",

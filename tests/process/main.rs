@@ -10,5 +10,6 @@ mod bootstrap;
 mod cleanup;
 mod cli;
 mod manual;
+mod mirror;
 mod replication;
 mod saved_logs;

@@ -27,6 +27,7 @@ const CRATES: &[(&str, &str, &[&str])] = &[
     ("backup", "src/backup", &["base", "core", "keys"]),
     // Of keys, TLS and private files. See `the_command_line_does_not_reach_the_server`.
     ("cli", "src/cli", &["api", "base", "core", "import", "keys"]),
+    ("mirror", "src/mirror", &["api", "backup", "base", "core"]),
     ("bootstrap", "src/bootstrap", &["base", "core", "keys"]),
     ("directory", "src/directory", &["base", "core", "keys", "radius"]),
     ("delivery", "src/delivery", &["base", "core", "keys"]),

@@ -32,9 +32,10 @@ impl KeyOwner {
 }
 
 impl Permission {
-    /// Whether a held key keeps it. Without these, nobody could sign in, and leavers would keep their access.
+    /// Whether a held key keeps it. Without these, nobody could sign in, leavers would keep their access,
+    /// and the backups would have no safe copy.
     pub fn outlasts_hold(self) -> bool {
-        matches!(self, Self::LogUsersIn | Self::Provision)
+        matches!(self, Self::LogUsersIn | Self::Provision | Self::MirrorBackups)
     }
 }
 
@@ -132,10 +133,14 @@ impl State {
     fn could_make_key(&self, user: UserId, key: AccessId) -> bool {
         let holder = self.accesses.get(key).map(|access| &access.holder);
         let Some(Holder::Application { permissions, .. }) = holder else { return false };
-        let has =
-            |permission: &Permission| self.permits(Issuer::Administrator(user), *permission, None);
+        let has = |permission: &Permission| {
+            self.permits(Issuer::Administrator(user), permission.granted_by(), None)
+        };
         if **permissions == [Permission::Provision] {
             return has(&Permission::EditDirectories) && has(&Permission::EditUsers);
+        }
+        if **permissions == [Permission::MirrorBackups] {
+            return has(&Permission::MirrorBackups);
         }
         has(&Permission::EditClients) && permissions.iter().all(has)
     }

@@ -93,6 +93,12 @@ impl Access {
         self.until.is_none_or(|until| until > now)
     }
 
+    /// Whether it is the API key of a backup mirror.
+    pub fn is_mirror(&self) -> bool {
+        let Holder::Application { permissions, .. } = &self.holder else { return false };
+        **permissions == [Permission::MirrorBackups]
+    }
+
     /// The person whose session it is.
     pub fn person(&self) -> Option<UserId> {
         match self.holder {

@@ -95,7 +95,7 @@ impl State {
         let is_lacked = move |&permission: &Permission| {
             suppliers.iter().any(|&supplier| !self.permits(supplier, permission, None))
         };
-        Permission::ALL.into_iter().filter(is_lacked)
+        Permission::of_administrators().filter(is_lacked)
     }
 
     fn is_supplier(&self, issuer: Issuer) -> bool {

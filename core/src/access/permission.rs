@@ -58,6 +58,7 @@ permissions! {
     EditAdministrators = "administrators.edit": "Manage roles, role assignments and administrator accounts",
     LogUsersIn = "logins.decide": "Authenticate users as an application",
     Provision = "users.provision": "Provision users and groups as the SCIM client of a sync source",
+    MirrorBackups = "backup.mirror": "Copy the encrypted backup files, as a mirror does; for API keys, in no built-in role",
 }
 
 impl Permission {
@@ -89,8 +90,19 @@ impl Permission {
             | Self::SeeChanges
             | Self::SeeAdministrators
             | Self::LogUsersIn
-            | Self::Provision => &[],
+            | Self::Provision
+            | Self::MirrorBackups => &[],
         }
+    }
+
+    /// The permission that somebody needs to give this one to an API key.
+    pub(crate) fn granted_by(self) -> Self {
+        if self == Self::MirrorBackups { Self::BackUp } else { self }
+    }
+
+    /// The permissions that administrators use. Entries of every format depend on this list.
+    pub(crate) fn of_administrators() -> impl Iterator<Item = Self> {
+        Self::ALL.into_iter().filter(|permission| *permission != Self::MirrorBackups)
     }
 
     /// Whether it is about single users. A role for some groups covers only their users, and has no

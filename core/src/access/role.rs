@@ -95,7 +95,8 @@ pub fn is_built_in(role: &str) -> bool {
 
 fn built_in(role: &str) -> Option<BTreeSet<Permission>> {
     use Permission::{HelpUsers, SeeLogins, SeeUsers};
-    let among = |fits: fn(&Permission) -> bool| Permission::ALL.into_iter().filter(fits).collect();
+    let among =
+        |fits: fn(&Permission) -> bool| Permission::of_administrators().filter(fits).collect();
     Some(match role {
         OWNER => among(|_| true),
         "administrator" => among(|one| !OWNER_ONLY.contains(one)),

@@ -81,6 +81,7 @@ mod cluster {
     pub(super) mod note_fingerprints;
     pub(super) mod note_forwarded;
     pub(super) mod note_journal;
+    pub(super) mod note_recovery_key_shown;
     pub(super) mod record_incidents;
     pub(super) mod recover;
     pub(super) mod reinstate;
@@ -417,6 +418,7 @@ commands! {
         cluster::name_reviewer::NameReviewer => Manual(Compare),
         cluster::note_download::NoteDownload => Manual(ReplaceAllSecrets),
         cluster::reinstate::Reinstate => Manual(Compare),
+        cluster::note_recovery_key_shown::NoteRecoveryKeyShown => Manual(ReplaceAllSecrets),
         cluster::remove_node::RemoveNode => Manual(CheckNodes),
         cluster::retire_keys::RetireKeys => NoEffect,
         cluster::revoke_token::RevokeToken => Traced,

@@ -16,6 +16,7 @@ use crate::backup::{BackupSchedule, Backups, NodeBackups};
 use crate::campaign::Campaign;
 use crate::campaign::outreach::NewCode;
 use crate::client::{Client, ExemptionScope, LdapClient, PolicyRules, SamlClient, UserExemption};
+use crate::command::NoteRecoveryKeyShown;
 use crate::command::{
     AppliedRecord, Change, ChangeOrigin, Command, DecideLinks, DiscardToken, EndOtherSessions,
     FingerprintedSecret, FinishReview, NameReviewer, NoteFingerprints, NoteKeyOwners, Refusal,
@@ -72,6 +73,11 @@ additions! { V6:
         412 => FinishReview(FinishReview),
         430 => Reinstate(Reinstate),
         431 => NoteExposure(NoteExposure),
+        470 => NoteRecoveryKeyShown(NoteRecoveryKeyShown),
+    }
+
+    enum Permission {
+        470 => MirrorBackups,
     }
 
     enum Presence {
@@ -286,6 +292,8 @@ layouts! { V6:
         items: Vec<FingerprintedSecret> where [secrets: "they are only compared"],
         completes: Option<u64>,
     }
+
+    struct NoteRecoveryKeyShown {}
 
     struct DiscardToken {
         device: DeviceId,

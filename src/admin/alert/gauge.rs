@@ -6,7 +6,7 @@ use std::time::Duration;
 use watchword_api::{AlertCode, AlertView};
 use watchword_base::clock;
 
-use super::can_be_forged;
+use super::is_never_sent;
 use crate::Admin;
 
 /// How long after a scrape the next one is expected.
@@ -65,7 +65,7 @@ impl Admin {
 
 fn severity(code: AlertCode) -> &'static str {
     let example = code.about("", String::new());
-    if can_be_forged(&example) {
+    if is_never_sent(&example) {
         "info"
     } else if example.is_critical() {
         "critical"

@@ -137,6 +137,11 @@ impl Admin {
     }
 }
 
+/// Whether an alert is only shown. Every new cluster has an unsaved recovery key, which must page nobody.
+fn is_never_sent(alert: &AlertView) -> bool {
+    can_be_forged(alert) || alert.code == Some(AlertCode::RecoveryKeyUnsaved)
+}
+
 /// Anybody can send a packet under a gateway's address, and must not fill a mailbox by that.
 fn can_be_forged(alert: &AlertView) -> bool {
     let is_own_failure = matches!(

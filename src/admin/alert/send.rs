@@ -26,7 +26,7 @@ use super::learners::LearnerStatuses;
 use super::outbox::{DueMessage, Now, Outbox, Subscriber};
 use super::own_file::OwnIncidentFile;
 use super::recipient::Recipient;
-use super::{can_be_forged, of_status};
+use super::{is_never_sent, of_status};
 use crate::Admin;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
@@ -137,7 +137,7 @@ impl AlertSender {
         let mut own = Vec::new();
         match finding {
             Finding::Leader(mut alerts, state) => {
-                unsent = alerts.extract_if(.., |alert| can_be_forged(alert)).collect();
+                unsent = alerts.extract_if(.., |alert| is_never_sent(alert)).collect();
                 self.observe_cluster(&alerts, &state, &subscribers).await;
             }
             Finding::Follower => self.hand_over().await,

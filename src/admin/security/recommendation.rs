@@ -351,7 +351,8 @@ fn inactive_users(Check { state, now, .. }: &Check) -> Option<Failure> {
 }
 
 fn no_backup_schedule(state: &State) -> Option<Failure> {
-    state.backup_schedule().is_none().then(|| Failure {
+    let is_off = state.backup_schedule().is_none() && !state.awaits_default_backups();
+    is_off.then(|| Failure {
         finding: "No backups are scheduled".to_owned(),
         why: "If all nodes are lost, all users must enrol again.",
         remedy: Remedy::ScheduleBackups,

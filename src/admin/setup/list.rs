@@ -306,11 +306,16 @@ fn sign_in(state: &State) -> Progress {
 }
 
 fn backups(state: &State) -> Progress {
-    if state.backup_schedule().is_none() {
+    let Some(schedule) = state.backup_schedule() else {
         return (
             Open,
             "Without a backup, all users must re-enrol if all nodes are lost.".to_owned(),
         );
+    };
+    if schedule.is_key_unsaved {
+        let text = "Backups are on. Save the recovery key outside the cluster and confirm it, because \
+                    you need it if all nodes are lost.";
+        return (Begun, text.to_owned());
     }
     let written = state.nodes().full().filter_map(|(id, _)| state.backups_of(id)?.written.as_ref());
     match written.map(|written| written.time).max() {

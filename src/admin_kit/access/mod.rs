@@ -164,16 +164,16 @@ impl Caller {
         }))
     }
 
-    /// Records that a key is used, once a day.
+    /// Records that a key is used, once a day. A mirror's use is recorded only while it is up to date.
     pub(crate) fn note_use(&self, id: AccessId, access: &Arc<Access>) {
         let is_noted = access.used.is_some_and(|used| clock::now().ms_since(used) < USE_MS);
-        if access.person().is_none() && !is_noted {
+        if access.person().is_none() && !access.is_mirror() && !is_noted {
             self.record_use(id);
         }
     }
 
     /// Has the log record the use of a key or session. The request does not wait for that.
-    pub(crate) fn record_use(&self, id: AccessId) {
+    pub fn record_use(&self, id: AccessId) {
         if !self.uses.begin(id) {
             return;
         }

@@ -2,7 +2,9 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-pub use watchword_core::limits::{BACKUP_HOURS, BACKUPS_KEPT, PASSPHRASE_BYTES_MIN};
+pub use watchword_core::limits::{
+    BACKUP_HOURS, BACKUP_HOURS_DEFAULT, BACKUPS_KEPT, BACKUPS_KEPT_DEFAULT, PASSPHRASE_BYTES_MIN,
+};
 use watchword_core::node::NodeId;
 use zeroize::Zeroizing;
 
@@ -42,10 +44,11 @@ pub struct BackupScheduleSpec {
     /// Hours from one backup to the next.
     #[schemars(range(min = *BACKUP_HOURS.start(), max = *BACKUP_HOURS.end()))]
     pub every_hours: u32,
-    /// How many backups each node keeps.
+    /// For how many intervals each node keeps a backup.
     #[schemars(range(min = *BACKUPS_KEPT.start(), max = *BACKUPS_KEPT.end()))]
     pub keep: u32,
-    /// The passphrase that encrypts them: at least 8 characters. Absent: the present one stays.
+    /// The passphrase that encrypts them: at least 8 characters, and hard to guess. Absent: the present one
+    /// stays, and a new schedule gets a generated recovery key.
     #[serde(default)]
     #[schemars(with = "Option<String>")]
     pub passphrase: Option<Zeroizing<String>>,
@@ -58,6 +61,9 @@ pub struct BackupsView {
     pub schedule: Option<BackupScheduleView>,
     /// The nodes that follow it.
     pub nodes: Vec<NodeBackupView>,
+    /// How much a restore would lose right now.
+    #[serde(default)]
+    pub recovery_point: crate::RecoveryPointView,
 }
 
 /// A schedule, without its passphrase.
@@ -65,7 +71,7 @@ pub struct BackupsView {
 pub struct BackupScheduleView {
     /// Hours from one backup to the next.
     pub every_hours: u32,
-    /// How many backups each node keeps.
+    /// For how many intervals each node keeps a backup.
     pub keep: u32,
     /// When it was last changed.
     pub since: String,
@@ -92,4 +98,10 @@ pub struct NodeBackupView {
     pub is_overdue: bool,
     /// Why its latest try has failed, if it has.
     pub failure: Option<String>,
+    /// Why its journal is more than a minute behind, if it is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub journal_failure: Option<String>,
+    /// When a test restore has last verified one of its backups.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verified: Option<String>,
 }

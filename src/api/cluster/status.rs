@@ -161,6 +161,9 @@ pub struct StatusView {
     /// The certificate that it shows for HTTPS.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub https: Option<crate::NodeHttpsView>,
+    /// How far its own backups are. Absent while backups are off.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup: Option<crate::NodeBackupStatus>,
     /// The sites or nodes on which some gateways depend. Only `GET /status` has this.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gateway_risks: Vec<crate::GatewayRisk>,

@@ -58,6 +58,9 @@ alert_codes! {
     CertificateRenewalFailed = "certificate_renewal_failed", Certificate: "Certificate renewal failed";
     BackupFailed = "backup_failed", Backup: "Backup failed";
     BackupOverdue = "backup_overdue", Backup: "Backup overdue";
+    BackupJournalBehind = "backup_journal_behind", Backup: "Backup journal behind";
+    MirrorBehind = "mirror_behind", Backup: "Backup mirror behind";
+    RecoveryKeyUnsaved = "recovery_key_unsaved", Backup: "Recovery key not saved";
     SyslogUnavailable = "syslog_unavailable", Syslog: "Syslog server unavailable";
     DirectoryUnavailable = "directory_unavailable", Directory: "Directory unavailable";
     DirectorySlow = "directory_slow", Directory: "Slow directory";

@@ -181,7 +181,7 @@ state_words! {
         SignIn = "sign-in",
         /// The cluster can lose a node.
         Nodes = "nodes",
-        /// A scheduled backup was written.
+        /// A scheduled backup was written, and its recovery key is saved.
         Backups = "backups",
     }
 

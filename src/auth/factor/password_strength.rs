@@ -55,6 +55,16 @@ impl Factors {
         }
         Ok(Ok(()))
     }
+
+    /// Whether the passphrase of a backup is easy to guess.
+    ///
+    /// # Errors
+    /// When it cannot be rated.
+    #[compiled_here]
+    pub async fn is_passphrase_guessable(&self, passphrase: &str) -> Result<bool, Error> {
+        let nobody = PasswordOwner { username: "", full_name: "", mail: "" };
+        Ok(self.check_password_strength(passphrase, nobody).await?.is_err())
+    }
 }
 
 fn is_too_simple(password: &str, owner: PasswordOwner<'_>) -> bool {

@@ -38,6 +38,7 @@ pub struct HttpTransport {
     idle: Mutex<Option<Sender>>,
     /// Whether reads ask for the last state of a node that is cut off.
     pub(super) last_state: LastState,
+    answer_bytes_max: usize,
 }
 
 /// Why a request has no answer.
@@ -49,18 +50,32 @@ pub enum TransportError {
     /// The node may have carried the request out.
     #[error("the connection to the node was lost")]
     Broken(#[from] hyper::Error),
+    /// The rest of the answer was not read.
+    #[error("the node's response exceeds the limit of {0} bytes")]
+    TooLong(usize),
 }
 
 impl HttpTransport {
     /// Connects. Call this in the runtime that will send the requests.
     pub async fn connect(endpoint: Endpoint) -> Result<Self, TransportError> {
         let idle = Mutex::new(Some(endpoint.connect().await?));
-        Ok(Self { endpoint, idle, last_state: LastState::Refused })
+        Ok(Self { endpoint, idle, last_state: LastState::Refused, answer_bytes_max: usize::MAX })
     }
 
     /// Connects with the first request.
     pub fn unconnected(endpoint: Endpoint) -> Self {
-        Self { endpoint, idle: Mutex::default(), last_state: LastState::Refused }
+        Self {
+            endpoint,
+            idle: Mutex::default(),
+            last_state: LastState::Refused,
+            answer_bytes_max: usize::MAX,
+        }
+    }
+
+    /// Refuses longer answers, for a caller that does not trust the node.
+    #[must_use]
+    pub fn with_limit(self, answer_bytes_max: usize) -> Self {
+        Self { answer_bytes_max, ..self }
     }
 
     /// Whether this is the node's own socket.
@@ -89,6 +104,9 @@ impl Transport for HttpTransport {
             match frame {
                 Ok(frame) => received.extend_from_slice(frame.data_ref().map_or(&[], |data| data)),
                 Err(error) => return late_refusal(&received).ok_or_else(|| error.into()),
+            }
+            if received.len() > self.answer_bytes_max {
+                return Err(TransportError::TooLong(self.answer_bytes_max));
             }
         }
         *idle = Some(sender);

@@ -21,6 +21,8 @@ pub struct Nodes;
 #[derive(Default)]
 pub struct Backups {
     pub monitor: watchword_backup::BackupMonitor,
+    mirrors: backup::mirror::MirrorProgress,
+    reader: backup::mirror_files::FolderReader,
 }
 
 /// Providers of SMS, calls and email, and the recordings for calls.

@@ -16,7 +16,6 @@ use axum::routing::get;
 use metrics::gauge;
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::runtime::Handle;
-use watchword_admin::backup::schedule::backup_gauges;
 use watchword_admin::cluster::lease::gauges::deputy_gauges;
 use watchword_admin::cluster::lease::gauges::seconds_of_closed_steps;
 use watchword_admin::cluster::member;
@@ -147,7 +146,7 @@ async fn render(State(state): State<HealthState>) -> impl IntoResponse {
         ]);
         // These end with the schedule, so they do not go through the recorder either.
         let gauge = |(name, value)| plain_gauge(name, value);
-        text.extend(backup_gauges(admin).into_iter().map(gauge));
+        text.extend(admin.backup_gauges().into_iter().map(gauge));
     }
     ([(header::CONTENT_TYPE, METRICS_TYPE)], with_help(&text))
 }

@@ -10,6 +10,8 @@ const HELP: &[(&str, &str)] = &[
     ("watchword_alerts", "Active alerts with this code. Only the leader reports all codes."),
     ("watchword_backup_failed", "1 if the latest scheduled backup failed."),
     ("watchword_backup_last_success_timestamp_seconds", "Time of the last scheduled backup, or 0."),
+    ("watchword_backup_last_verified_timestamp_seconds", "Time of the last test restore, or 0."),
+    ("watchword_backup_loss_seconds", "Changes that a restore from this node's folder would lose."),
     ("watchword_backup_overdue", "1 if a scheduled backup is more than an hour late."),
     ("watchword_build_info", "Always 1. The label is the version of this node."),
     ("watchword_certificate_expires_soon", "1 if the certificate is due for renewal."),

@@ -8,6 +8,7 @@ pub(crate) mod init;
 mod ip_family;
 pub(crate) mod join;
 pub(crate) mod log_dump;
+pub(crate) mod mirror;
 pub(crate) mod naming;
 pub(crate) mod owner_link;
 pub(crate) mod ownership;

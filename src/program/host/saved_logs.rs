@@ -50,18 +50,17 @@ pub(super) fn save(node: &Connection, file: &Path, backup: &Backup) -> Done {
     }
     let folder = LogFolder::beside(file, &backup.header.cluster);
     let fetch = |first| node.call(DownloadLogSegment { first }).map_err(|Failure(reason)| reason);
-    // The backup itself is complete, and a script would take a failure for a missing one.
-    match folder.update(history, fetch) {
-        Ok(written) => print_note(&format!(
-            "the audit and sign-in logs are in {} ({} updated); keep that folder beside the backup",
-            folder.path().display(),
-            counted(written, "file"),
-        )),
-        Err(error) => print_note(&format!(
-            "watchword: warning: the audit and sign-in logs are incomplete: {}",
+    let written = folder.update(history, fetch).map_err(|error| {
+        Failure::new(format!(
+            "the backup file is complete, but its audit and sign-in logs are incomplete: {}",
             chain(&error)
-        )),
-    }
+        ))
+    })?;
+    print_note(&format!(
+        "the audit and sign-in logs are in {} ({} updated); keep that folder beside the backup",
+        folder.path().display(),
+        counted(written, "file"),
+    ));
     Ok(())
 }
 

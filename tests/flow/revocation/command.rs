@@ -47,6 +47,7 @@ commands! {
         LoseDevice NoteAccounting NoteActivity NoteAlerts NoteBackup NoteCoverage NoteDownload
         NoteDrillRequests NoteFingerprints NoteForwarded NoteGateways NoteInvited NoteKeyOwners
         NoteMailTest NoteNotified NotePasskeySynced NoteProgress NoteReportMailed NoteTest NoteUse
+        NoteRecoveryKeyShown
         NoteVerification OpenPortalSession OpenRequest OpenSession PutCampaign PutCertificate
         PutDictionary PutPolicy PutRecording PutRole ReclaimLeases RecordIncidents RecordIncomplete
         Recover RedeemLogin RefreshTokens RememberBrowser RemindCampaign RemoveApp RemoveCampaign

@@ -53,18 +53,27 @@ travel({
   },
 
   async backups({ me, company }) {
-    await go(me, 'Backups', 'No backups are scheduled', 'backups-none');
-    await go(me, 'Schedule backups', 'Retention per node', 'backup-schedule');
-    await typePassphrase(me);
+    await go(me, 'Backups', 'The recovery key is not saved yet', 'backups-new');
+    await go(me, 'Save recovery key', 'The audit log records');
+    await go(me, 'Show recovery key', 'Store this key in a safe', 'recovery-key');
+    const [key] = await me.read('.secret code');
+    await go(me, 'Confirm recovery key', 'Enter the key from your saved copy');
+    await me.type('Recovery key', key);
+    await go(me, 'Confirm', 'Recovery key confirmed');
+    await go(me, 'Add mirror', 'Its API key allows nothing else');
+    await me.type('Name', 'vault');
+    await go(me, 'Create API key', 'watchword mirror', 'mirror');
+    await go(me, 'Back to backups', 'Mirror vault');
+    await go(me, 'Edit', 'Retention per node', 'backup-schedule');
     await go(me, 'Save', 'Schedule saved');
     const nodes = () => JSON.parse(company.run('backup-schedule', 'show', '--format', 'json')).nodes;
     await until(async () => JSON.stringify(nodes()), async () => nodes().every((node) => node.file));
     await go(me, 'Backups', 'Up to date', 'backups');
     await go(me, 'Download backup', 'can read all secrets');
     await typePassphrase(me);
-    const downloaded = [await download(me, 'Download backup', '.backup'), '--without-logs'];
-    for (const backup of [downloaded, ...nodes().map((node) => [node.file])]) {
-      const said = require('child_process').execFileSync(process.argv[2], ['verify', ...backup, '--passphrase-file', write('passphrase', PASSPHRASE)]);
+    const downloaded = [PASSPHRASE, await download(me, 'Download backup', '.backup'), '--without-logs'];
+    for (const [passphrase, ...backup] of [downloaded, ...nodes().map((node) => [key, node.file])]) {
+      const said = require('child_process').execFileSync(process.argv[2], ['verify', ...backup, '--passphrase-file', write('passphrase', passphrase)]);
       assert.match(String(said), /^backup verified: /);
     }
   },

@@ -303,6 +303,10 @@ report evidence
 audit review nobody
 backup-schedule show
 backup-schedule set --hours 6 --passphrase-file secret
+backup-schedule add-mirror vault
+recovery-key confirm --key-file secret
+recovery-key show
+recovery-key replace --yes
 backup-schedule stop
 certificate show
 certificate order --accept-terms --directory https://127.0.0.1:1/acme => refused

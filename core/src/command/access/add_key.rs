@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::access::{Access, Holder};
-use crate::client::built_in;
+use crate::client::{CONSOLE, built_in};
 use crate::command::audit::{Audited, Subject, Target, client_name};
 use crate::command::refusal::{check_count, check_text};
 use crate::command::sync::put_source::{authorize_source, authorize_steering};
@@ -48,7 +48,9 @@ impl Apply for AddKey {
         let is_for_plug_in =
             client.privacyidea().is_some() && self.permissions.is_empty() && self.groups.is_empty();
         // A login at the console opens a session, and that is for people alone.
-        if !(client.kind.calls_api() || is_for_plug_in) || built_in(self.client).is_some() {
+        let has_keys =
+            (client.kind.calls_api() || is_for_plug_in) && built_in(self.client).is_none();
+        if !has_keys && !is_for_mirror(self.client, &self.permissions) {
             return Err(Refusal::ClientHasNoKeys(client.name.clone()));
         }
         check_count(state.accesses.keys() + 1, KEYS_MAX, Countable::Keys)?;
@@ -120,7 +122,14 @@ pub(super) fn authorize_key(
             return authorize_source(state, actor);
         }
     }
-    state.check_permission(actor, AddKey::PERMISSION, None)?;
+    if !is_for_mirror(client, permissions) {
+        state.check_permission(actor, AddKey::PERMISSION, None)?;
+    }
     // Nobody can give away what they do not have.
-    permissions.iter().try_for_each(|&given| state.check_permission(actor, given, None))
+    permissions.iter().try_for_each(|given| state.check_permission(actor, given.granted_by(), None))
+}
+
+/// A mirror signs nobody in, so it needs no application of its own.
+fn is_for_mirror(client: ClientId, permissions: &[Permission]) -> bool {
+    client == CONSOLE && permissions == [Permission::MirrorBackups]
 }

@@ -30,11 +30,12 @@ struct Key {
     certificate: Option<String>,
 }
 
-/// All keys but the tokens of SCIM sources: by label, or by id if the label does not identify one.
+/// All keys but those of SCIM sources and mirrors: by label, or by id if the label does not identify one.
 pub(super) fn by_name(state: &State) -> BTreeMap<String, AccessId> {
     let mut by_label: BTreeMap<&str, Vec<AccessId>> = BTreeMap::new();
     for (id, key) in state.accesses().iter() {
         if matches!(key.holder, Holder::Application { client, .. } if state.source_of_client(client).is_none())
+            && !key.is_mirror()
         {
             by_label.entry(&key.label).or_default().push(id);
         }

@@ -8,6 +8,7 @@ pub mod gateways;
 pub mod join_tokens;
 mod kept_revocations;
 pub mod members;
+pub mod recovery_key;
 pub mod restore_review;
 pub mod site;
 pub mod status;

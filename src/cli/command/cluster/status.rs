@@ -5,11 +5,13 @@ use std::time::Duration;
 
 use clap::Args;
 use watchword_api::{
-    AlertCode, CertificateView, LdapListenerView, LeasesView, ShowStatus, SiteAdviceKind, SiteView,
-    StatusView, SurvivalView, listed,
+    AlertCode, CertificateView, LdapListenerView, LeasesView, ShowRecoveryPoint, ShowStatus,
+    SiteAdviceKind, SiteView, StatusView, SurvivalView, listed,
 };
 use watchword_base::clock::in_words;
 
+use super::backup_schedule::recovery_point;
+use crate::client::connection::Connection;
 use crate::terminal::output::{FormatArgs, counted, print_note, properties};
 use crate::{Done, Failure, NodeArgs};
 
@@ -26,7 +28,8 @@ pub struct StatusArgs {
 }
 
 pub fn run(args: &StatusArgs) -> Done {
-    let status = args.node.call(ShowStatus {})?;
+    let node = Connection::open(&args.node)?;
+    let status = node.call(ShowStatus {})?;
     args.format.print(&status, |status| {
         let leader = status.leader.map_or("none".to_owned(), |leader| leader.to_string());
         let list = |ids: &[u64]| ids.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
@@ -85,6 +88,11 @@ pub fn run(args: &StatusArgs) -> Done {
                 ]
                 .join(", "),
             ),
+            // A health check must not wait for other nodes.
+            (
+                "backups",
+                if args.ready || status.is_witness { String::new() } else { backups(&node) },
+            ),
             ("data encryption key", data_key(status)),
             ("feature level", feature_level(status)),
             ("settings revision", status.settings_revision.to_string()),
@@ -97,7 +105,8 @@ pub fn run(args: &StatusArgs) -> Done {
         ];
         // Most clusters have no such row.
         let rows = rows.into_iter().filter(|(name, text)| {
-            !["restore review", "offline mode", "gateways"].contains(name) || !text.is_empty()
+            !["restore review", "offline mode", "gateways", "backups"].contains(name)
+                || !text.is_empty()
         });
         match status.is_witness {
             true => properties(of_witness(status, rows)),
@@ -141,6 +150,13 @@ fn of_witness<'a>(
         ("content", "encrypted: this node is a witness and has no data encryption key".to_owned()),
     ];
     rows.into_iter().filter(|(name, _)| KNOWN.contains(name)).chain(own)
+}
+
+fn backups(node: &Connection) -> String {
+    match node.call(ShowRecoveryPoint {}) {
+        Ok(point) => recovery_point(&point).join("\n"),
+        Err(Failure(reason)) => format!("unknown: {reason}"),
+    }
 }
 
 fn identity(status: &StatusView) -> String {

@@ -1,6 +1,11 @@
 //! Backups: on request, and on a schedule.
 
+mod disclosure;
 mod folder;
+pub(crate) mod mirror;
+pub(crate) mod mirror_files;
+mod recovery_key;
+mod recovery_point;
 pub mod schedule;
 pub mod writer;
 
@@ -9,12 +14,12 @@ use watchword_api as api;
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
 use watchword_cluster::ReadError;
-use watchword_core::Command;
 use watchword_core::access::actor::Actor;
 use watchword_core::command::NoteDownload;
 use watchword_core::state::State;
 use zeroize::Zeroizing;
 
+use self::disclosure::Disclosure;
 use crate::Backups;
 use crate::saved_logs::segment::export_segment;
 use watchword_backup::backup_file::{self, BackupError, Origin};
@@ -23,15 +28,11 @@ use watchword_backup::backup_file::{self, BackupError, Origin};
 #[compiled_here]
 impl Handler<api::TakeBackup> for Backups {
     async fn handle(&self, caller: &Caller, op: api::TakeBackup) -> Result<Vec<u8>> {
-        let state = or_own_state(caller, caller.state_for(api::TakeBackup::NEEDS).await)?;
-        let note = Command::from(NoteDownload {});
-        // On a node's host, a backup must also work while the nodes cannot write.
-        let is_recorded = !is_on_host(caller) && state.check_level(&note).is_ok();
+        check_passphrase(caller, &op.body.passphrase).await?;
+        let disclosure = Disclosure::begin(caller, api::TakeBackup::NEEDS).await?;
         let passphrase = Zeroizing::new(op.body.passphrase.as_bytes().to_vec());
-        let backup = back_up(caller, state, passphrase).await?;
-        if is_recorded {
-            caller.propose(note).await?;
-        }
+        let backup = back_up(caller, disclosure.state.clone(), passphrase).await?;
+        disclosure.record(caller, NoteDownload {}.into()).await?;
         Ok(backup)
     }
 
@@ -67,6 +68,18 @@ fn or_own_state(caller: &Caller, fresh: Result<State>) -> Result<State> {
         }
         fresh => fresh,
     }
+}
+
+/// Whoever gets a copy of a backup can try passphrases without any limit.
+async fn check_passphrase(caller: &Caller, passphrase: &str) -> Result<()> {
+    if passphrase.len() < api::PASSPHRASE_BYTES_MIN {
+        return Err(refused(BackupError::PassphraseShort).in_field("passphrase"));
+    }
+    if caller.logins.factors.is_passphrase_guessable(passphrase).await? {
+        let reason = "the passphrase is common or easy to guess; use several unrelated words";
+        return Err(AdminError::field("passphrase", reason));
+    }
+    Ok(())
 }
 
 fn is_on_host(caller: &Caller) -> bool {

@@ -3,18 +3,20 @@
 
 use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{
-    self as api, AlertCode, AlertView, BackupScheduleView, BackupsView, NodeBackupView,
-    PASSPHRASE_BYTES_MIN,
+    self as api, Advice, AlertCode, AlertView, BackupScheduleView, BackupsView, NodeBackupView,
+    Remedy,
 };
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
 use watchword_core::command::{ScheduleBackups, StopBackups};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
-use watchword_keys::Owner;
+use watchword_keys::{Owner, RecoveryKey};
 
+use super::recovery_key::with_generated_key;
+use super::recovery_point::{folder_loss, recovery_point};
+use super::{check_passphrase, mirror};
 use crate::Backups;
-use watchword_backup::backup_file::BackupError;
 
 /// How long after its time a backup is overdue, in milliseconds. A restart takes less.
 const GRACE_MS: u64 = 60 * 60 * 1000;
@@ -28,7 +30,8 @@ impl Handler<api::ShowBackups> for Backups {
             keep: schedule.keep,
             since: rfc3339(schedule.since),
         });
-        Ok(BackupsView { schedule, nodes: views(&state, clock::now().max(state.time())) })
+        let nodes = views(&state, clock::now().max(state.time()));
+        Ok(BackupsView { schedule, nodes, recovery_point: recovery_point(caller, &state).await })
     }
 }
 
@@ -36,32 +39,28 @@ impl Handler<api::ShowBackups> for Backups {
 impl Handler<api::ScheduleBackups> for Backups {
     async fn handle(&self, caller: &Caller, op: api::ScheduleBackups) -> Result<()> {
         let api::BackupScheduleSpec { every_hours, keep, passphrase } = op.body;
-        if passphrase.as_ref().is_some_and(|it| it.len() < PASSPHRASE_BYTES_MIN) {
-            return Err(super::refused(BackupError::PassphraseShort).in_field("passphrase"));
-        }
         let state = caller.state_for(api::ScheduleBackups::NEEDS).await?;
-        // A new schedule begins with a backup, which pushes out the oldest one.
-        if let Some(old) = state.backup_schedule()
-            && (old.every_hours, old.keep) == (every_hours, keep)
-            && passphrase.as_ref().is_none_or(|new| {
-                // One that cannot be opened must stay replaceable.
-                let held = caller.keys.open(Owner::BackupPassphrase, &old.passphrase);
-                held.is_ok_and(|held| held.as_slice() == new.as_bytes())
-            })
-        {
-            return caller.check(
-                &state,
-                &ScheduleBackups { every_hours, keep, passphrase: None, is_generated: false }
-                    .into(),
-            );
+        let old = state.backup_schedule();
+        // A key that cannot be opened must stay replaceable.
+        let held =
+            old.and_then(|old| caller.keys.open(Owner::BackupPassphrase, &old.passphrase).ok());
+        let held = held.map(|held| RecoveryKey::from_passphrase(&held));
+        let new = passphrase.filter(|new| !held.is_some_and(|held| held.matches(new.as_bytes())));
+        let mut schedule =
+            ScheduleBackups { every_hours, keep, passphrase: None, is_generated: false };
+        match (new, old) {
+            (Some(new), _) => {
+                check_passphrase(caller, &new).await?;
+                schedule.passphrase =
+                    Some(caller.keys.seal(Owner::BackupPassphrase, new.as_bytes())?);
+            }
+            // A changed schedule would begin with a backup.
+            (None, Some(old)) if (old.every_hours, old.keep) == (every_hours, keep) => {
+                return caller.check(&state, &schedule.into());
+            }
+            (None, Some(_)) => {}
+            (None, None) => schedule = with_generated_key(caller, every_hours, keep)?,
         }
-        let sealed = passphrase.map(|it| caller.keys.seal(Owner::BackupPassphrase, it.as_bytes()));
-        let schedule = ScheduleBackups {
-            every_hours,
-            keep,
-            passphrase: sealed.transpose()?,
-            is_generated: false,
-        };
         schedule.check_fields()?;
         caller.propose(schedule.into()).await
     }
@@ -74,36 +73,64 @@ impl Handler<api::StopBackups> for Backups {
     }
 }
 
-/// The gauges of this node's scheduled backups. There are none without a schedule.
-pub fn backup_gauges(caller: &Caller) -> Vec<(&'static str, u64)> {
-    let (state, node) = (caller.cluster.state(), caller.node());
-    let Some(due) = state.backup_due(node) else { return Vec::new() };
-    let backups = state.backups_of(node).cloned().unwrap_or_default();
-    let written = backups.written.map_or(0, |written| written.time.seconds());
-    vec![
-        ("watchword_backup_last_success_timestamp_seconds", written),
-        ("watchword_backup_failed", backups.failure.is_some().into()),
-        ("watchword_backup_overdue", (clock::now().ms_since(due) > GRACE_MS).into()),
-    ]
+impl Backups {
+    /// The gauges of this node's scheduled backups. There are none without a schedule.
+    pub fn gauges(&self, caller: &Caller) -> Vec<(&'static str, u64)> {
+        let state = caller.cluster.state();
+        let Some(due) = state.backup_due(caller.node()) else { return Vec::new() };
+        let backups = state.backups_of(caller.node()).cloned().unwrap_or_default();
+        let written = backups.written.map_or(0, |written| written.time.seconds());
+        let verified = backups.proved.map_or(0, Timestamp::seconds);
+        let mut gauges = vec![
+            ("watchword_backup_last_success_timestamp_seconds", written),
+            ("watchword_backup_last_verified_timestamp_seconds", verified),
+            ("watchword_backup_failed", backups.failure.is_some().into()),
+            ("watchword_backup_overdue", (clock::now().ms_since(due) > GRACE_MS).into()),
+        ];
+        let loss = folder_loss(caller, &self.monitor.status());
+        gauges.extend(loss.map(|seconds| ("watchword_backup_loss_seconds", seconds)));
+        gauges
+    }
 }
 
-/// An alert for each node whose backup has failed or is overdue at `now`.
+/// The alerts about backups at `now`.
 pub fn alerts_of_backups(state: &State, now: Timestamp) -> Vec<AlertView> {
-    let alert = |NodeBackupView { node, due, is_overdue, failure, .. }| {
-        let (code, text) = match failure {
-            Some(why) => (
-                AlertCode::BackupFailed,
-                format!("The scheduled backup on node {node} failed: {why}."),
-            ),
-            None if is_overdue => {
-                let text = format!("Node {node} missed the backup scheduled for {due}.");
-                (AlertCode::BackupOverdue, text)
-            }
-            None => return None,
-        };
-        Some(code.about(node, text))
-    };
-    views(state, now).into_iter().filter_map(alert).collect()
+    let Some(schedule) = state.backup_schedule() else { return Vec::new() };
+    let nodes = views(state, now);
+    let mut alerts: Vec<_> = nodes.iter().filter_map(base_alert).collect();
+    alerts.extend(nodes.iter().filter_map(journal_alert));
+    alerts.extend(mirror::alerts(state, now));
+    if schedule.is_key_unsaved && nodes.iter().any(|node| node.written.is_some()) {
+        let text = "The recovery key is not saved yet. Without it, no backup can be restored if all \
+                    nodes are lost.";
+        let advice = Advice::new(text, Remedy::SaveRecoveryKey);
+        alerts.push(AlertCode::RecoveryKeyUnsaved.about("recovery key", advice));
+    }
+    alerts
+}
+
+fn base_alert(
+    NodeBackupView { node, due, is_overdue, failure, .. }: &NodeBackupView,
+) -> Option<AlertView> {
+    if let Some(why) = failure {
+        let text = format!("The scheduled backup on node {node} failed: {why}.");
+        return Some(AlertCode::BackupFailed.about(node, text));
+    }
+    if !is_overdue {
+        return None;
+    }
+    let text = format!("Node {node} missed the backup scheduled for {due}.");
+    Some(AlertCode::BackupOverdue.about(node, text))
+}
+
+fn journal_alert(
+    NodeBackupView { node, journal_failure, .. }: &NodeBackupView,
+) -> Option<AlertView> {
+    let why = journal_failure.as_ref()?;
+    let text = format!(
+        "The backup folder of node {node} lacks recent changes: {why}. Sign-ins are not affected."
+    );
+    Some(AlertCode::BackupJournalBehind.about(format!("{node} journal"), text))
 }
 
 fn views(state: &State, now: Timestamp) -> Vec<NodeBackupView> {
@@ -121,6 +148,8 @@ fn views(state: &State, now: Timestamp) -> Vec<NodeBackupView> {
             is_due: now >= due,
             is_overdue: now.ms_since(due) > GRACE_MS,
             failure: backups.failure.map(|(_, why)| why.to_string()),
+            journal_failure: backups.journal_failure.map(|(_, why)| why.to_string()),
+            verified: backups.proved.map(rfc3339),
         })
     });
     views.collect()

@@ -86,6 +86,7 @@ pub fn replica_status(cluster: &Cluster, data_dir: Option<&Path>) -> StatusView 
         ldap: Vec::new(),
         api: None,
         https: None,
+        backup: None,
         gateway_risks: Vec::new(),
         restore_review: None,
         drill: None,

@@ -86,6 +86,9 @@ pub(super) fn action(cx: &ConsoleRequest, remedy: &Remedy) -> Option<Action> {
         Remedy::ListExposedSecrets => {
             link("View secrets", "security/exposed", api::ListExposedSecrets::NEEDS)
         }
+        Remedy::SaveRecoveryKey => {
+            link("Save recovery key", "backups/recovery-key", api::ShowRecoveryKey::NEEDS)
+        }
         Remedy::ReviewDisconnects => Destination::disconnects().link(cx),
         Remedy::Other => None,
     }

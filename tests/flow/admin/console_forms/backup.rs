@@ -4,7 +4,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
-use watchword_admin::backup::schedule::backup_gauges;
 use watchword_admin::backup::writer::write_backups;
 use watchword_api::{self as api, AlertKind, BackupScheduleSpec};
 use watchword_backup::backup_file;
@@ -15,7 +14,7 @@ use crate::harness::{Outcome as _, Scene, flow, flow_of_three, minutes};
 const PASSPHRASE: &str = "correct horse";
 
 /// Has this node follow the schedule, as `watchword serve` does.
-async fn write_into(at: &Scene, folder: &Path) {
+pub(super) async fn write_into(at: &Scene, folder: &Path) {
     let folder = folder.to_owned();
     at.run(async move |node| {
         drop(tokio::spawn(write_backups((*node.admin).clone(), folder, None)))
@@ -53,7 +52,7 @@ async fn alerts(at: &Scene) -> Vec<String> {
 }
 
 async fn gauge(at: &Scene, name: &str) -> Option<u64> {
-    let all = at.run(async |node| backup_gauges(&node.admin)).await;
+    let all = at.run(async |node| node.admin.backup_gauges()).await;
     all.into_iter().find(|(one, _)| one.ends_with(name)).map(|(_, value)| value)
 }
 
@@ -73,7 +72,10 @@ fn an_owner_schedules_backups_and_downloads_one() {
         assert_mistake(&tab, "hours", "between 1 and 168 hours");
         assert_eq!(value(&tab, "keep"), "3");
         send(&mut tab, &[("hours", "6")]).await;
-        assert_says(&tab, "every 6 hours and retains 3 backups");
+        assert_says(
+            &tab,
+            "every 6 hours, saves each change in between, and keeps both for 18 hours",
+        );
         moment(&at).await;
         tab.reload().await;
         let written = files(folder.path());
@@ -174,7 +176,6 @@ fn new_recovery_key_comes_in_the_entry_that_begins_the_rotation() {
 fn the_passphrase_outlives_a_change_of_the_schedule_a_new_data_key_and_a_restore() {
     flow(async |at| {
         let folder = TempDir::new().done();
-        assert!(at.perform(hourly(9, None)).await.refused().contains("requires a passphrase"));
         at.perform(hourly(9, Some(PASSPHRASE))).await.done();
         at.perform(hourly(1, None)).await.done();
         at.rekey().await;
@@ -225,7 +226,7 @@ fn a_backup_that_fails_or_is_overdue_is_an_alert_at_every_node() {
 }
 
 #[test]
-fn each_download_is_in_the_audit_but_no_backup_on_the_host() {
+fn each_download_and_each_backup_on_the_host_is_in_the_audit_log() {
     flow(async |at| {
         let mut tab = owner(&at).await;
         for _ in 0..2 {
@@ -234,12 +235,12 @@ fn each_download_is_in_the_audit_but_no_backup_on_the_host() {
             assert!(tab.page.0.starts_with("watchword backup 1\n"), "{:?}", tab.page.news());
         }
         let body = api::BackupSpec { passphrase: PASSPHRASE.to_owned().into() };
-        at.perform(api::TakeBackup { body }).await.done();
+        at.perform_on_host(api::TakeBackup { body }).await.done();
         let query = api::AuditQuery::default();
         let changes = at.perform(api::ListChanges { query }).await.done().items;
         let downloads = changes.iter().filter(|change| change.action == "backup.download");
         let authors: Vec<_> = downloads.map(|change| &*change.by).collect();
-        assert_eq!(authors, vec!["ann"; 2]);
+        assert_eq!((authors.len(), authors.iter().filter(|by| **by == "ann").count()), (3, 2));
     });
 }
 

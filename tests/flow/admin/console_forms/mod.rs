@@ -4,6 +4,7 @@
 mod application;
 mod attribute;
 mod backup;
+mod backup_copies;
 mod block;
 mod density;
 mod keyword;

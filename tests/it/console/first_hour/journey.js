@@ -219,9 +219,13 @@ const steps = {
   },
 
   async backups({ me }) {
-    await click(me, 'Schedule', 'Backup interval');
-    await fill(me, { Passphrase: OWNER_PASSWORD, 'Confirm passphrase': OWNER_PASSWORD });
-    await click(me, 'Save', 'Schedule saved');
+    await click(me, 'View backups', 'The recovery key is not saved yet');
+    await click(me, 'Save recovery key', 'The audit log records');
+    await click(me, 'Show recovery key', 'Store this key in a safe');
+    const [key] = await me.read('.secret code');
+    await click(me, 'Confirm recovery key', 'Enter the key from your saved copy');
+    await fill(me, { 'Recovery key': key });
+    await click(me, 'Confirm', 'Recovery key confirmed');
     await me.open(`${new URL(me.page.url()).origin}/admin/setup`);
     await me.see('Setup complete');
     await me.look('complete');

@@ -36,6 +36,7 @@ fn words(permission: Permission) -> &'static str {
         Permission::EditAdministrators => "Assign any role to any user",
         Permission::LogUsersIn => "Authenticate users (as an application)",
         Permission::Provision => "Provision users with SCIM",
+        Permission::MirrorBackups => "Copy encrypted backups (as a mirror)",
     }
 }
 
@@ -104,7 +105,8 @@ pub(super) async fn put(cx: ConsoleRequest) -> PageResult {
     });
     let now = model.transpose()?.map(|role| role.permissions.as_slice()).unwrap_or_default();
     let ticks = permission_ticks(now, |one| {
-        one != Permission::Provision || now.iter().any(|name| name == one.name())
+        !matches!(one, Permission::Provision | Permission::MirrorBackups)
+            || now.iter().any(|name| name == one.name())
     });
     let (view, fields) = match edited {
         Some(name) => {

@@ -14,6 +14,7 @@ const PHRASES: &[(&str, &str)] = &[
     ("backup.confirm_key", "confirmed the recovery key"),
     ("backup.download", "downloaded a backup"),
     ("backup.schedule", "set the backup schedule"),
+    ("backup.show_key", "viewed the recovery key"),
     ("backup.stop", "stopped scheduled backups"),
     ("browser.forget", "revoked {}’s remembered browsers"),
     ("browser.remember", "added a remembered browser"),

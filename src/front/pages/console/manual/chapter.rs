@@ -27,6 +27,7 @@ const CHAPTERS: &[(&str, &str)] = &[
     ("applications/disconnects", "applications/disconnect"),
     ("backups", "operations/backup"),
     ("backups/review", "cluster/restore-review"),
+    ("backups/mirrors", "operations/mirror"),
     ("campaigns", "users/campaigns"),
     ("certificate", "operations/certificates"),
     ("certificate/eap", "applications/eap"),

@@ -141,7 +141,7 @@ fn title(kind: SetupStepKind) -> &'static str {
         SetupStepKind::Application => "Protect an application",
         SetupStepKind::SignIn => "Test sign-in",
         SetupStepKind::Nodes => "High availability (three nodes)",
-        SetupStepKind::Backups => "Backups",
+        SetupStepKind::Backups => "Backups and recovery key",
     }
 }
 
@@ -178,7 +178,8 @@ fn way(step: &SetupStep) -> (&'static str, &'static str, Permission) {
         (Nodes, Open | Begun) => ("Add node", "nodes/add", AddJoinToken::NEEDS),
         (Nodes, Done) => ("Open", "nodes", SeeNodes),
         (Backups, Open) => ("Schedule", "backups/schedule", BackUp),
-        (Backups, Begun | Done) => ("Open", "backups", BackUp),
+        (Backups, Begun) => ("View backups", "backups", BackUp),
+        (Backups, Done) => ("Open", "backups", BackUp),
     }
 }
 

@@ -1,15 +1,21 @@
 //! Backups: the schedule, what each node has written, and one to download.
 
+mod copies;
+mod recovery_key;
+
+use std::time::Duration;
+
 use axum::routing::get;
 use watchword_api::{
-    BACKUP_HOURS, BACKUPS_KEPT, BackupScheduleSpec, BackupSpec, NodeBackupView, ScheduleBackups,
-    ShowBackups, StopBackups, TakeBackup,
+    AddMirror, BACKUP_HOURS, BACKUP_HOURS_DEFAULT, BACKUPS_KEPT, BACKUPS_KEPT_DEFAULT,
+    BackupScheduleSpec, BackupSpec, ConfirmRecoveryKey, NodeBackupView, ReplaceRecoveryKey,
+    ScheduleBackups, ShowBackups, ShowRecoveryKey, StopBackups, TakeBackup,
 };
-use watchword_base::clock::{self, rfc3339};
+use watchword_base::clock::{self, in_words, rfc3339};
 use watchword_sign_in::PageResult;
 
 use crate::console::component::{
-    Action, Card, Cell, Field, Form, Table, Text, Tone, View, counted, figure, sentence,
+    Action, Card, Cell, Field, Form, Table, Text, Tone, View, figure, sentence,
 };
 use crate::console::shared::download;
 use crate::console::shared::request::ConsoleRequest;
@@ -24,6 +30,27 @@ pub(super) fn routes() -> Vec<Route> {
         Route::new("/backups/download", TakeBackup::NEEDS, get_or_post(take)),
         Route::new("/backups/schedule", ScheduleBackups::NEEDS, get_or_post(schedule)),
         Route::new("/backups/stop", StopBackups::NEEDS, get_or_post(stop)),
+        Route::new("/backups/mirrors/add", AddMirror::NEEDS, get_or_post(copies::add_mirror)),
+        Route::new(
+            "/backups/mirrors/revoke",
+            ShowBackups::NEEDS,
+            get_or_post(copies::revoke_mirror),
+        ),
+        Route::new(
+            "/backups/recovery-key",
+            ShowRecoveryKey::NEEDS,
+            get_or_post(recovery_key::show),
+        ),
+        Route::new(
+            "/backups/recovery-key/confirm",
+            ConfirmRecoveryKey::NEEDS,
+            get_or_post(recovery_key::confirm),
+        ),
+        Route::new(
+            "/backups/recovery-key/replace",
+            ReplaceRecoveryKey::NEEDS,
+            get_or_post(recovery_key::replace),
+        ),
     ]
 }
 
@@ -31,11 +58,11 @@ async fn show(cx: ConsoleRequest) -> PageResult {
     let backups = cx.call(ShowBackups {}).await?;
     let take = Action::link("Download backup", "backups/download").when(cx.may::<TakeBackup>());
     let view = View::new("Backups")
-        .lead("A backup is an encrypted file containing all users, methods and settings. Scheduled backups also save the audit and sign-in logs.");
+        .lead("Each node continuously saves all users, methods, settings and logs, encrypted with the recovery key.");
     let may_change = cx.may::<ScheduleBackups>();
     let restore = Card::new("Restore").with(Text::new(
         "A restore is needed only if all nodes are lost. To restore, run “watchword restore \
-         FILE” on a new host.",
+         FOLDER --lost-nodes” on a new host. To practise, use --rehearse instead.",
     ));
     let Some(schedule) = backups.schedule else {
         let set_up = Action::link("Schedule backups", "backups/schedule").first().when(may_change);
@@ -54,23 +81,37 @@ async fn show(cx: ConsoleRequest) -> PageResult {
         1 => "hour".to_owned(),
         hours => format!("{hours} hours"),
     };
-    let kept = counted(schedule.keep.into(), "backup", "backups");
+    let kept =
+        in_words(Duration::from_hours(u64::from(schedule.every_hours) * u64::from(schedule.keep)));
     let card = Card::new("Schedule")
         .offering(actions.into_iter().filter(|_| may_change))
-        .with(Text::new(format!("Each node creates a backup every {every} and retains {kept}.")))
+        .with(Text::new(format!("Each node creates a full backup every {every}, saves each change in between, and keeps both for {kept}.")))
         .with(Table::new(
             &["Node", "Status", "Latest backup", "Next backup"],
             backups.nodes.iter().map(row),
         ))
         .with(Text::quiet(
-            "Copy the backup folder to storage outside the cluster. To change the folder, \
-             set backup_dir in the node's configuration file.",
+            "To change a node's backup folder, set backup_dir in its configuration file.",
         ));
-    cx.show(view.offering(take).with(card).with(restore))
+    let point = &backups.recovery_point;
+    let mut view = view.offering(take);
+    if point.is_key_unsaved {
+        let why = "Without it, no backup can be restored if all nodes are lost.";
+        let notice = Text::notice(Tone::Warn, "The recovery key is not saved yet.", why);
+        view = view.with(notice.link("Save recovery key", "backups/recovery-key"));
+    }
+    let cards = [
+        copies::recovery_point(point),
+        copies::card(&cx, &point.copies),
+        card,
+        recovery_key::card(point.is_key_unsaved),
+        restore,
+    ];
+    cx.show(view.with_all(cards))
 }
 
 fn row(node: &NodeBackupView) -> Vec<Cell> {
-    let state = match &node.failure {
+    let state = match node.failure.as_ref().or(node.journal_failure.as_ref()) {
         Some(why) => Cell::pill(Tone::Bad, "failed").note(sentence(why)),
         None if node.is_overdue => {
             Cell::pill(Tone::Bad, "overdue").note("Check that the node is running.")
@@ -106,7 +147,9 @@ async fn take(cx: ConsoleRequest) -> PageResult {
 
 async fn schedule(cx: ConsoleRequest) -> PageResult {
     let now = cx.call(ShowBackups {}).await?.schedule;
-    let (hours, keep) = now.as_ref().map_or((24, 14), |now| (now.every_hours, now.keep));
+    let (hours, keep) = now
+        .as_ref()
+        .map_or((BACKUP_HOURS_DEFAULT, BACKUPS_KEPT_DEFAULT), |now| (now.every_hours, now.keep));
     let wide =
         |range: std::ops::RangeInclusive<u32>| u64::from(*range.start())..=u64::from(*range.end());
     let numbers = [
@@ -114,17 +157,16 @@ async fn schedule(cx: ConsoleRequest) -> PageResult {
             .sent_as(&["every_hours"])
             .value(hours.to_string()),
         Field::number("keep", "Retention per node", wide(BACKUPS_KEPT), "backups")
-            .hint("Each node deletes its own older backups. Other files are not affected.")
+            .hint("A backup is kept for this many intervals. Other files in the folder are not affected.")
             .value(keep.to_string()),
     ];
-    let passphrase = match now {
-        Some(_) => download::passphrase_fields(
-            "New passphrase",
-            "Leave blank to keep the current passphrase. Existing backups keep their original \
-             passphrase.",
-        ),
-        None => download::passphrase_fields("Passphrase", KEEP_IT).map(Field::required),
+    let hint = if now.is_some() {
+        "Leave blank to keep the current recovery key. Existing backups keep their original key."
+    } else {
+        "Leave blank to generate a recovery key."
     };
+    let passphrase = download::passphrase_fields("Passphrase", hint);
+    let passphrase = Field::folded("Custom recovery key", passphrase);
     let form = Form::new(&cx, "Save", numbers.into_iter().chain(passphrase)).back("backups");
     let view = View::new("Backup schedule").lead(
         "Each node creates a backup when you change the schedule, and then at the specified \
@@ -144,7 +186,7 @@ async fn schedule(cx: ConsoleRequest) -> PageResult {
 }
 
 async fn stop(cx: ConsoleRequest) -> PageResult {
-    let what = "No more backups will be created and the stored passphrase will be deleted. Existing backup \
+    let what = "No more backups will be created and the stored recovery key will be deleted. Existing backup \
      files are kept.";
     let view = cx.warning("Stop scheduled backups?".to_owned(), what, "Stop backups", "backups");
     cx.ask(view, async {
