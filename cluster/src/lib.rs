@@ -61,13 +61,15 @@ pub use history_folder::{SavedSegment, SavedSegments, set_aside_archives};
 pub use history_signature::{Signer, statement};
 pub use log::dump::{Dump, DumpedEntry, DumpedSnapshot, EntryContent, Members, dump};
 pub use log::memory_disk::{InspectedEntry, MemoryDisk};
+pub use log::tail::{LogTail, TailEntries};
 pub use member::address_check::AddressError;
 pub use member::health_poll::PeerHealth;
 pub use member::leader_transfer::TransferError;
 pub use member::left_behind::LeftBehindError;
 pub use member::quorum_check::QuorumCheck;
 pub use member::recovery::{
-    SurvivingStore, create_from, create_in_memory_from, recover, recover_in_memory, remains,
+    SurvivingStore, create_from, create_in_memory_from, note_lost_nodes, recover,
+    recover_in_memory, remains,
 };
 pub use member::split_brain::{RecoveryStatus, RunningNode, running_nodes};
 pub use open::{NoLeader, ServeError, ShutdownError, SnapshotFailed};
@@ -108,6 +110,7 @@ struct Inner {
     runtimes: runtime::Runtimes,
     view: Arc<state_machine::AppliedState>,
     medium: log::medium::Medium,
+    log: log::raft_log::LogStore,
     archive: watchword_archive::Archive,
     spool: transfer::spool::Spool,
     /// The call by which missing records come, between two batches.

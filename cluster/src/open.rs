@@ -325,7 +325,7 @@ impl Cluster {
         let apart = view.look(|state| RecoveryRecord::read(&options.data_dir, state));
         let apart =
             apart.map_err(|source| OpenError::Io { dir: options.data_dir.clone(), source })?;
-        // Only `recover` begins an epoch, and it works on a store that no process has open.
+        // Only `recover` and `restore` begin an epoch, and they work on a store that no process has open.
         let epoch = options.epoch.max(view.look(|state| state.nodes().epoch()));
         let given = OwnPromises::new(&recovered);
         let promises = PeerPromises::new(recovered.promises);
@@ -360,6 +360,7 @@ impl Cluster {
                 runtimes: runtimes.clone(),
                 view,
                 medium,
+                log: log.clone(),
                 archive,
                 spool,
                 fetch: tokio::sync::Mutex::default(),

@@ -12,6 +12,7 @@ use std::cell::Cell;
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::time::Duration;
 
 use futures::{Stream, TryStreamExt};
 use openraft::entry::{RaftEntry as _, RaftPayload as _};
@@ -42,6 +43,9 @@ use crate::witness::kind::NodeKind;
 
 /// Entries applied while readers wait: some hundreds of microseconds.
 const CHUNK: usize = 256;
+const UNCONFIRMED: u64 = u64::MAX;
+/// How long a snapshot waits for the backup. One that takes longer is stalled.
+const BACKUP_WAIT: Duration = Duration::from_secs(2);
 
 /// The state, and the index of the last entry in it.
 #[derive(Default)]
@@ -52,6 +56,11 @@ pub(crate) struct AppliedState {
     applied: watch::Sender<u64>,
     /// The same index, for code that reads it on every login without a lock.
     index: AtomicU64,
+    /// The index of the state's last entry. It changes only under the state's lock. [`UNCONFIRMED`] once
+    /// the state has entries that may not be committed.
+    exact_index: AtomicU64,
+    /// The last entry that the backup has, if there is a backup.
+    saved: watch::Sender<Option<u64>>,
 }
 
 /// A copy of what Raft's [runtime](crate::runtime) needs of the state. It is as new as any look.
@@ -110,6 +119,19 @@ impl AppliedState {
         look(&self.state.read().unwrap_or_else(PoisonError::into_inner))
     }
 
+    /// The same with the index of its last entry. `None` if that may not be committed.
+    pub(crate) fn look_committed<T>(&self, look: impl FnOnce(u64, &State) -> T) -> Option<T> {
+        self.look(|state| match self.exact_index.load(Ordering::Relaxed) {
+            UNCONFIRMED => None,
+            index => Some(look(index, state)),
+        })
+    }
+
+    /// Notes how far the backup has come.
+    pub(crate) fn note_saved(&self, index: Option<u64>) {
+        self.saved.send_replace(index);
+    }
+
     /// Changes the state. Nobody looks meanwhile.
     fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
         let mut state = self.state.write().unwrap_or_else(PoisonError::into_inner);
@@ -146,6 +168,7 @@ impl AppliedState {
         entries: &[RaftEntry],
     ) -> io::Result<()> {
         let records = self.change(|state| {
+            self.exact_index.store(UNCONFIRMED, Ordering::Relaxed);
             for entry in entries {
                 if let Payload::Normal(logged) = &entry.payload {
                     state.apply(entry.log_id().index, logged.entry());
@@ -348,6 +371,7 @@ impl StateMachine {
         }
         check_feature_level(state)?;
         self.applied = Some(id);
+        self.view.exact_index.store(id.index, Ordering::Relaxed);
         Ok(applied)
     }
 
@@ -362,7 +386,11 @@ impl StateMachine {
         sync(&self.archive).await?;
         self.snapshot_slot.keep(meta, &data, bytes).await?;
         // The old state is dropped after the lock is released, because dropping it takes long.
-        let old = self.view.change(|current| std::mem::replace(current, state));
+        let old = self.view.change(|current| {
+            let index = meta.last_log_id.map_or(0, |last| last.index);
+            self.view.exact_index.store(index, Ordering::Relaxed);
+            std::mem::replace(current, state)
+        });
         self.skip_to(meta);
         drop(old);
         Ok(())
@@ -485,6 +513,14 @@ impl SnapshotBuilder {
             _ = changes.wait_for(|applied| *applied >= self.latest) => {}
         }
     }
+
+    /// At its peak, a cluster fills the end of the log that a purge leaves between two writes of the backup.
+    async fn wait_for_backup(&self) {
+        let covered = self.meta.last_log_id.map_or(0, |last| last.index);
+        let mut saved = self.view.saved.subscribe();
+        let has_all = saved.wait_for(|saved| saved.is_none_or(|saved| saved >= covered));
+        drop(TypeConfig::timeout(BACKUP_WAIT, async { drop(has_all.await) }).await);
+    }
 }
 
 impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
@@ -497,6 +533,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
             return received.ok_or_else(|| io::Error::other("the witness has no snapshot"));
         }
         self.wait_for_peers().await;
+        self.wait_for_backup().await;
         sync(&self.archive).await?;
         // The copy is taken, so that the thread that encodes it also frees it.
         self.snapshot_slot.put_state(self.meta.clone(), std::mem::take(&mut self.state)).await

@@ -7,6 +7,7 @@ use watchword_domain_applications::gateway::disconnect::Disconnector;
 use watchword_domain_applications::logout::lapsed::GrantSweeper;
 use watchword_domain_applications::logout::send_logouts;
 use watchword_domain_logs::report::{ReportSchedule, Reporter};
+use watchword_domain_operations::backup::writer::{WriterSetup, write_backups};
 use watchword_domain_operations::cluster::outdated::DataUpgrader;
 use watchword_domain_operations::cluster::upgrade_schedule::UpgradeFinisher;
 use watchword_domain_operations::https::leader::CertificateRenewal;
@@ -81,6 +82,11 @@ impl Admin {
             BackgroundTask::Declaration => services.declaration.apply(self).await,
             BackgroundTask::Alerts => self.send_alerts().await,
         }
+    }
+
+    /// Writes this node's backups until it stops.
+    pub fn write_backups(&self, setup: WriterSetup) -> impl Future<Output = ()> + use<> {
+        write_backups(self.caller.clone(), self.services.backups.monitor.clone(), setup)
     }
 
     /// The gauges of all sources. They are the same at every node.

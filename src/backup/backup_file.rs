@@ -236,16 +236,15 @@ pub fn read_by<K: Borrow<PassphraseKey>>(
     Ok(Backup { header, data_keys, state: State::decode(&state)? })
 }
 
-/// Reads the beginning of `file`, and returns it with its header. A file that is no backup is
-/// refused without being read to its end.
+/// The beginning of `file`, in which its [`header`] lies. So a file that is no backup is refused without
+/// being read to its end.
 ///
 /// # Errors
-/// When it cannot be read, or does not begin with an intact header.
-pub fn read_start(file: impl Read) -> io::Result<(Vec<u8>, Header)> {
+/// When it cannot be read.
+pub fn read_start(file: impl Read) -> io::Result<Vec<u8>> {
     let mut start = Vec::new();
     file.take(HEADER_BYTES_MAX).read_to_end(&mut start)?;
-    let header = header(&start).map_err(io::Error::other)?;
-    Ok((start, header))
+    Ok(start)
 }
 
 /// The header of the backup that begins with these bytes.

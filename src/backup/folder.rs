@@ -70,7 +70,7 @@ pub enum FolderError {
     /// The marker is gone.
     #[error(
         "{0} is not the folder that this node has been using; mount its share, or to start a new \
-         folder there, run: touch {0}/{MARKER}"
+         folder there, run: mkdir -p {0} && touch {0}/{MARKER}"
     )]
     Unmounted(PathBuf),
     /// A file cannot be written.
@@ -176,16 +176,20 @@ impl Folder {
         Ok(create_private(&self.path_of(name), bytes)?)
     }
 
-    /// Adds to a file durably. This opens the file each time, and so notices that it was deleted or unmounted.
+    /// Adds to a file that has the length `offset`, durably. This opens the file each time, and so notices
+    /// that it was deleted, unmounted or changed.
     ///
     /// # Errors
     /// Then the file may end with a part of `bytes`.
-    pub fn append(&self, name: &FileName, bytes: &[u8]) -> Result<(), FolderError> {
+    pub fn append(&self, name: &FileName, offset: u64, bytes: &[u8]) -> Result<(), FolderError> {
         self.check_space(bytes.len())?;
         let path = self.path_of(name);
         let no_links = rustix::fs::OFlags::NOFOLLOW.bits().cast_signed();
         let opened = File::options().append(true).custom_flags(no_links).open(&path);
         let mut file = opened.map_err(failed("write", &path))?;
+        if file.metadata().map_err(failed("write", &path))?.len() != offset {
+            return Err(failed("write", &path)(io::Error::other("something else has changed it")));
+        }
         file.write_all(bytes).map_err(failed("write", &path))?;
         if self.simulation.is_some() {
             return Ok(());

@@ -12,7 +12,7 @@ pub struct BackupStatus {
     pub folder: Option<Folder>,
     /// Whether that is on another host.
     pub is_remote: bool,
-    /// Whether a hook copies each closed file.
+    /// Whether a hook copies each base.
     pub has_hook: bool,
     /// A restore from the folder has everything up to this time. `None`: it has no base that the journal
     /// continues.

@@ -12,6 +12,7 @@ pub mod connect;
 pub mod connection_limit;
 pub mod date;
 pub mod error_chain;
+pub mod file_identity;
 pub mod handshake_queue;
 pub mod heartbeat;
 pub mod host;

@@ -50,6 +50,7 @@ pub use private_file::{create_private, is_private, read_private, remove_private,
 pub use recovery_key::RecoveryKey;
 pub use request_key::RequestKey;
 pub use reseal::ResealError;
+pub use sealing::SEAL_OVERHEAD_BYTES;
 pub use secret_file::SecretFile;
 
 use watchword_base::random::RandomError;
@@ -427,13 +428,31 @@ impl Keyring {
             None => &held.keys.current,
         };
         // The state may still need keys that were retired since.
-        let earlier = held.keys.all.iter().chain(&held.retired).filter(|key| {
-            !in_force.is_settled
-                && key.generation() <= in_force.generation
-                && key.id() != current.id()
-        });
-        let all = [current].into_iter().chain(earlier).take(KEYS_MAX).cloned().collect();
-        Ok(DataKeys { current: current.clone(), all }.encode())
+        Ok(needed(current, held.keys.all.iter().chain(&held.retired), in_force).encode())
+    }
+
+    /// The same from all keys in earlier `exports`, for a state that was restored.
+    ///
+    /// # Errors
+    /// [`KeyError::NotHeld`], or as [`Keyring::holds`].
+    pub fn export_from(
+        exports: &[Zeroizing<Vec<u8>>],
+        in_force: &InForce,
+    ) -> Result<Zeroizing<Vec<u8>>, KeyError> {
+        let mut all: Vec<Arc<DataKey>> = Vec::new();
+        for export in exports {
+            let DataKeys { current, all: keys } = DataKeys::decode(export)?;
+            for key in [current].into_iter().chain(keys) {
+                if all.iter().all(|known| known.id() != key.id()) {
+                    all.push(key);
+                }
+            }
+        }
+        let current = match in_force.current {
+            Some(id) => all.iter().find(|key| key.id() == id).ok_or(KeyError::NotHeld(id))?,
+            None => all.first().ok_or(KeyError::DataKeyMalformed)?,
+        };
+        Ok(needed(current, all.iter(), in_force).encode())
     }
 
     /// Opens what was sealed for `owner` under one of the `exported` keys, without a keyring file.
@@ -467,6 +486,19 @@ impl HeldKeys {
     fn get(&self, id: KeyId) -> Option<&Arc<DataKey>> {
         self.keys.get(id).or_else(|| self.retired.iter().find(|key| key.id() == id))
     }
+}
+
+/// `current`, and those of `keys` under which a state with `in_force` may still have secrets.
+fn needed<'a>(
+    current: &'a Arc<DataKey>,
+    keys: impl Iterator<Item = &'a Arc<DataKey>>,
+    in_force: &InForce,
+) -> DataKeys {
+    let earlier = keys.filter(|key| {
+        !in_force.is_settled && key.generation() <= in_force.generation && key.id() != current.id()
+    });
+    let all = [current].into_iter().chain(earlier).take(KEYS_MAX).cloned().collect();
+    DataKeys { current: current.clone(), all }
 }
 
 /// Whether `key` is no longer needed once everything is sealed under the current key. A key of a

@@ -17,6 +17,9 @@ pub(super) const KEY_BYTES: usize = 32;
 const SALT_BYTES: usize = 16;
 const TAG_BYTES: usize = 16;
 
+/// A seal is so much longer than its secret.
+pub const SEAL_OVERHEAD_BYTES: usize = HEADER_BYTES + SALT_BYTES + TAG_BYTES;
+
 /// A key that other keys are derived from.
 pub(super) struct SealingKey {
     id: KeyId,

@@ -1,4 +1,4 @@
-//! The first node of a new cluster: empty, or with the content of a backup.
+//! The first node of a new cluster.
 //!
 //! If a step is interrupted, the same command continues from there. A mark, written before
 //! everything else, distinguishes such an unfinished node from one that has lost its store
@@ -8,26 +8,22 @@ use std::sync::Arc;
 
 use tokio_util::sync::CancellationToken;
 use watchword_admin::NodeSetup;
+use watchword_admin::backup::writer::start_default_backups;
 use watchword_admin::cluster::member;
 use watchword_admin::cluster::member::name_founder;
 use watchword_admin::cluster::upgrade::enable_newest;
 use watchword_api::{self as api, NewToken, OwnerLinkView, TokenSpec};
-use watchword_cluster::{Cluster, SavedSegment, node_name};
-use watchword_core::State;
+use watchword_cluster::{Cluster, node_name};
 use watchword_core::command::Found;
 use watchword_core::id::ClusterId;
 use watchword_core::node::{self as replicated, FOUNDER};
 
-use super::recover::still_running;
 use super::{Naming, NodeError, key_source, open_keys, options, prepare_data_dir};
 use crate::config::Config;
-use crate::setup_stage::{SetupCommand, Stage, StageError};
-use watchword_admin::saved_logs::SavedLogs;
+use crate::setup_stage::{SetupCommand, Stage};
 use watchword_admin::{Admin, AdminError};
 use watchword_auth::{Backends, Logins};
-use watchword_backup::backup_file::Backup;
 use watchword_base::clock;
-use watchword_base::error_chain::chain;
 use watchword_base::host;
 use watchword_base::random;
 use watchword_keys::identity::Identity;
@@ -114,6 +110,7 @@ async fn first_entries(
     );
     found(config, identity, &admin).await?;
     enable_newest(&admin).await?;
+    start_default_backups(&admin).await?;
     name_founder(&admin, naming.name.as_deref(), &host::name(), naming.site.as_deref()).await?;
     Ok(admin)
 }
@@ -127,104 +124,9 @@ async fn first_secrets(config: &Config, admin: Admin) -> Result<NewCluster, Node
     Ok(NewCluster { token, link })
 }
 
-/// The logs that a restored cluster begins with.
-pub struct RestoredLogs {
-    /// The logs of the backup.
-    pub saved: SavedLogs,
-    /// The first record from which on they are intact.
-    pub first: u64,
-}
-
-/// Makes the first node of a new cluster from a backup. Returns the state that it begins with, and
-/// the nodes of the backed-up cluster that still run.
-///
-/// # Errors
-/// When there is a node already, or something cannot be made. Then the same command continues where
-/// it was interrupted.
-pub async fn restore(
-    config: &Config,
-    backup: Backup,
-    logs: Option<RestoredLogs>,
-    naming: &Naming,
-) -> Result<(State, Vec<String>), NodeError> {
-    naming.check().map_err(AdminError::from)?;
-    prepare_data_dir(config)?;
-    let source = key_source(config)?;
-    let stage = Stage::begin(&config.data_dir, SetupCommand::Restore)?;
-    if let Stage::Made(_) = stage {
-        return Err(StageError::Made(config.data_dir.clone()).into());
-    }
-    let Backup { header, data_keys, state } = backup;
-    let keys = match Keyring::adopt(&config.data_dir, &source, &data_keys) {
-        Err(KeyError::Exists(path)) => {
-            let keys = open_keys(config, &source).await?;
-            if !keys.holds(&data_keys)? {
-                return Err(KeyError::Exists(path).into());
-            }
-            keys
-        }
-        adopted => adopted.or_else(|error| undo_setup(config, error))?,
-    };
-    // A backup that was taken while the data key was replaced has two keys. The new cluster
-    // finishes the replacement.
-    keys.follow(state.data_keys())?;
-    let identity = own_identity(config, &keys, stage)?;
-    // With the same cluster id, other nodes would take this node for the earlier one, which has
-    // forgotten its votes and entries.
-    let is_of = |authority: &Arc<replicated::Authority>| authority.cluster == identity.cluster;
-    if state.nodes().authority().is_some_and(is_of) {
-        return Err(NodeError::SameCluster(config.data_dir.clone()));
-    }
-    let found = founding(config, &identity).ok_or(NodeError::NotFounder)?;
-    let still_running = still_running(config, &keys, &state).await.unwrap_or_else(|error| {
-        tracing::warn!(
-            error = chain(&error),
-            "cannot check whether the backup's cluster is still running"
-        );
-        Vec::new()
-    });
-    let gap = watchword_core::gap::Gap {
-        cause: watchword_core::gap::GapCause::Restore,
-        last_known: state.time(),
-        stopped_at: None,
-        noticed: clock::now(),
-        doubts: Vec::new(),
-        source: "backup".into(),
-    };
-    let mut state = state;
-    let mut logs = logs.map(|it| it.saved.restore(it.first, &mut state, &keys)).transpose()?;
-    if logs.is_none() {
-        state.keep_history_from(u64::MAX);
-    }
-    let restoration = watchword_core::restore::Restoration {
-        gap,
-        restored_to: header.created.as_str().into(),
-        node: FOUNDER,
-        address: found.address,
-        public_key: found.public_key,
-        authority: Some(found.authority),
-        epoch_seen: 0,
-    };
-    let mut state = state.restored(header.index, &restoration);
-    let (name, site) = (naming.name.as_deref(), naming.site.as_deref());
-    state.name_restored_node(FOUNDER, name, &host::name(), site).map_err(AdminError::from)?;
-    let (address, node) = (config.peers.advertised(), identity.node);
-    let saved = logs.take().into_iter().flatten();
-    let records = state.take_records();
-    let first = records.first().map(|record| record.number);
-    let records = records.into_iter().map(|record| record.bytes).collect();
-    let last = first.map(|first| Ok(SavedSegment { first, records }));
-    let mut segments = saved.chain(last);
-    let data_dir = &config.data_dir;
-    watchword_cluster::create_from(data_dir, node, address, header.index, &state, &mut segments)
-        .await?;
-    Stage::finish(&config.data_dir)?;
-    Ok((state, still_running))
-}
-
 /// Handles a keyring that could not be made, most often because of what `[key]` names. Nothing was
 /// begun, so this removes the mark again.
-fn undo_setup(config: &Config, error: KeyError) -> Result<Keyring, NodeError> {
+pub(super) fn undo_setup(config: &Config, error: KeyError) -> Result<Keyring, NodeError> {
     if !Keyring::exists(&config.data_dir) {
         Stage::finish(&config.data_dir)?;
     }

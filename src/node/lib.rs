@@ -26,7 +26,9 @@ use std::time::Duration;
 use metrics_exporter_prometheus::PrometheusHandle;
 use rustls::pki_types::PrivateKeyDer;
 use tokio::runtime::Handle;
+use watchword_admin::backup::writer::check_not_reverted;
 use watchword_admin::cluster::member::recorded_address;
+use watchword_backup::Folder;
 use watchword_cluster::{
     Cluster, Credentials, OpenError, Options, ShutdownError, SnapshotFailed, Timing, Transport,
     TransportError,
@@ -54,6 +56,7 @@ pub mod bootstrap;
 mod certificate;
 mod certificate_follower;
 pub mod config;
+mod copied_directory;
 mod init;
 pub mod join;
 mod ldap;
@@ -76,14 +79,15 @@ pub(crate) mod witness;
 
 pub use certificate::console_origin;
 pub use certificate::https_certificate;
+pub use copied_directory::declare_move;
 use init::found;
-pub use init::{NewCluster, RestoredLogs, init, restore};
+pub use init::{NewCluster, init};
 pub use naming::Naming;
 pub use recover::{RecoverRefusal, Remains, recover, remains};
 pub use reload::ReloadError;
 use reload::RestartKeys;
 pub use running::Running;
-pub use services::RadiusAddresses;
+pub use services::{PROOF_COMMAND, RadiusAddresses};
 use services::{Services, Sockets};
 pub use startup_health::StartupHealth;
 pub use stop_signal::StopSignal;
@@ -191,15 +195,12 @@ pub enum NodeError {
     /// The cluster cannot be founded, or the first token not made.
     #[error(transparent)]
     Admin(#[from] AdminError),
-    /// The data directory is of a node that has joined another cluster.
-    #[error("the data directory belongs to a node in another cluster")]
-    NotFounder,
-    /// The data directory belongs to a node of the cluster that was backed up.
-    #[error(
-        "{0} belongs to a node in the backup's original cluster; empty it or specify a \
-         different data_dir"
-    )]
-    SameCluster(PathBuf),
+    /// A restore is refused, or has failed.
+    #[error(transparent)]
+    Restore(Box<restore::RestoreRefusal>),
+    /// The node's backups have changes that its data lacks.
+    #[error("{0}")]
+    Reverted(String),
     /// No node can be created in the data directory, or run on it.
     #[error(transparent)]
     Stage(#[from] StageError),
@@ -212,6 +213,12 @@ pub enum NodeError {
     /// The cluster continues elsewhere.
     #[error(transparent)]
     Rivals(#[from] RecoverRefusal),
+}
+
+impl From<restore::RestoreRefusal> for NodeError {
+    fn from(refusal: restore::RestoreRefusal) -> Self {
+        Self::Restore(Box::new(refusal))
+    }
 }
 
 impl NodeError {
@@ -314,6 +321,9 @@ impl Node {
     ) -> Result<Self, NodeError> {
         let (identity, keys) = identity(config).await?;
         check_cluster(config, &identity)?;
+        if mode == Mode::Member {
+            copied_directory::close_gap(config, identity.node).await?;
+        }
         let keys = Arc::new(keys);
         let held = keys.clone();
         let tombstone_key = move |authority: &Authority| {
@@ -328,7 +338,7 @@ impl Node {
         };
         let cluster = Cluster::open(options).await?;
         cluster.search(config.search_addresses());
-        let sockets = match Self::prepare(config, health).await {
+        let sockets = match Self::prepare(config, &cluster, &keys, health).await {
             Ok(sockets) => sockets,
             Err(error) => {
                 log_cleanup_error(cluster.shutdown().await);
@@ -359,12 +369,24 @@ impl Node {
     }
 
     /// The last steps before the node serves anything, when no other process uses the store.
-    async fn prepare(config: &Config, health: &mut StartupHealth) -> Result<Sockets, NodeError> {
+    async fn prepare(
+        config: &Config,
+        cluster: &Cluster,
+        keys: &Keyring,
+        health: &mut StartupHealth,
+    ) -> Result<Sockets, NodeError> {
+        let folder = Folder::at(config.backup_folder());
+        check_not_reverted(cluster, keys, folder).await.map_err(NodeError::Reverted)?;
+        copied_directory::declare_move(config)?;
         // Removes the mark of a command that was interrupted at its very end. From now on the node
         // makes promises.
         Stage::finish(&config.data_dir)?;
         health.release().await;
-        Sockets::bind(config).await
+        let sockets = Sockets::bind(config).await?;
+        if config.is_rehearsal {
+            restore::cut_off_network()?;
+        }
+        Ok(sockets)
     }
 
     /// Waits until the node cannot go on, and says why.

@@ -1,22 +1,24 @@
-//! `recover` lets this node continue alone, if the cluster does not continue elsewhere. `restore`
-//! asks in the same way whether the backed-up cluster still runs.
+//! `recover` lets this node continue alone, if the cluster does not continue elsewhere.
 
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::time::Duration;
 
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use watchword_cluster::{
-    Credentials, Member, Options, RunningNode, SurvivingStore, Transport, node_name, running_nodes,
-};
-use watchword_core::State;
-use watchword_core::node::NodeId;
-
-use super::{NodeError, identity, options};
-use crate::config::Config;
-use watchword_base::clock;
+use tokio::time::timeout;
+use watchword_admin::backup::writer::read_journals;
+use watchword_backup::journal::Position;
+use watchword_backup::{Folder, FolderThread};
 use watchword_base::clock::rfc3339;
-use watchword_keys::pki::{Authority, PrivateKey};
-use watchword_keys::{Keyring, Owner};
+use watchword_cluster::{RunningNode, SurvivingStore, running_nodes};
+use watchword_core::gap::Gap;
+use watchword_core::node::NodeId;
+use watchword_core::time::Timestamp;
+use watchword_keys::Keyring;
+
+use super::{NodeError, declare_move, identity, options};
+use crate::config::Config;
+
+/// How long the backup folder may take to answer.
+const FOLDER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Other nodes decide, so this node must not.
 #[derive(Debug, thiserror::Error)]
@@ -34,6 +36,17 @@ pub enum RecoverRefusal {
          command again"
     )]
     WitnessQuorum(NodeId),
+    /// A restore would lose less.
+    #[error(
+        "the backups in {folder} have changes up to {until} that this node is missing; move its \
+         data directory away and run: watchword restore {folder} --lost-nodes all"
+    )]
+    BackupsAhead {
+        /// The backup folder.
+        folder: PathBuf,
+        /// The time of those changes.
+        until: String,
+    },
     /// Another survivor has continued alone before.
     #[error(
         "node {node} was already recovered{since}; to use its data, empty {data_dir} and rejoin \
@@ -59,6 +72,8 @@ pub struct Remains {
     pub warnings: Vec<String>,
     /// The nodes that could not be asked. They may be lost, or only cut off.
     pub silent: Vec<NodeId>,
+    /// This node has everything up to this time.
+    pub last_known: Timestamp,
 }
 
 /// Reads the data of this node, and asks the other nodes. Changes nothing.
@@ -66,18 +81,19 @@ pub struct Remains {
 /// # Errors
 /// When there is no node, it runs, its store is damaged, or the cluster continues without it.
 pub async fn remains(config: &Config) -> Result<Remains, NodeError> {
-    let (identity, _) = identity(config).await?;
+    let (identity, keys) = identity(config).await?;
     let store = watchword_cluster::remains(&config.data_dir, identity.node).await?;
     let options = options(config, &identity)?;
     let found = running_nodes(&options, &store.others, &config.peers.search).await;
     let answers = |id: &NodeId| found.iter().any(|one| one.node == *id && one.answer.is_ok());
     let silent = store.others.iter().map(|other| other.id).filter(|id| !answers(id)).collect();
     let witness = witness_of_majority(identity.node, &store.voters, &found);
-    let warnings = check_no_rival(config, options.epoch, found)?;
-    match witness {
-        Some(witness) => Err(RecoverRefusal::WitnessQuorum(witness).into()),
-        None => Ok(Remains { store, warnings, silent }),
+    let mut warnings = check_no_rival(config, options.epoch, found)?;
+    if let Some(witness) = witness {
+        return Err(RecoverRefusal::WitnessQuorum(witness).into());
     }
+    let last_known = compare_with_backups(config, &keys, &store, &mut warnings).await?;
+    Ok(Remains { store, warnings, silent, last_known })
 }
 
 /// A witness that votes and answers, if `me` and the nodes that answer are a majority of `voters`.
@@ -126,53 +142,48 @@ fn check_no_rival(
     }
 }
 
-/// The nodes of a backed-up cluster that still run, as far as they answer. They and the restored
-/// cluster do not know of each other.
-///
-/// # Errors
-/// When the backup's authority cannot be used.
-pub(super) async fn still_running(
+/// Refuses if the backup folder has changes that `store` lacks. Otherwise returns the time up to which the
+/// store is complete.
+async fn compare_with_backups(
     config: &Config,
     keys: &Keyring,
-    state: &State,
-) -> Result<Vec<String>, NodeError> {
-    let Some(authority) = state.nodes().authority() else { return Ok(Vec::new()) };
-    let (cluster, now) = (authority.cluster, clock::now());
-    let certificate: CertificateDer<'static> = authority.certificate.to_vec().into();
-    let signer = keys.open(Owner::AuthorityKey(cluster), &authority.key)?;
-    let signer = Authority::open(cluster, certificate.clone(), &signer)?;
-    // The certificate of a node that never existed. That is enough to get an answer.
-    let key = PrivateKey::generate()?;
-    let credentials = Credentials {
-        cluster,
-        node: VISITOR,
-        authority: certificate,
-        certificate: signer.certify(&node_name(cluster, VISITOR), &key.public_key(), now)?,
-        key: PrivateKeyDer::Pkcs8(key.pkcs8().to_vec().into()),
-    };
-    let options = Options {
-        transport: Some(Transport::new(credentials)?),
-        epoch: state.nodes().epoch(),
-        ..Options::new(config.data_dir.clone(), VISITOR, Arc::new(clock::now))
-    };
-    let members = state.nodes().present();
-    let members: Vec<_> =
-        members.map(|(id, node)| Member { id, address: node.address.to_string() }).collect();
-    let found = running_nodes(&options, &members, &[]).await;
-    let running = found.into_iter().filter(|found| found.answer.is_ok());
-    Ok(running.map(|found| format!("node {} at {}", found.node, found.address)).collect())
+    store: &SurvivingStore,
+    warnings: &mut Vec<String>,
+) -> Result<Timestamp, RecoverRefusal> {
+    let folder = config.backup_folder();
+    let own = Position::of(store.last.0, &store.state);
+    let thread = FolderThread::new(Folder::at(folder.clone()));
+    let reading =
+        timeout(FOLDER_TIMEOUT, read_journals(&thread, &store.state, keys, |_| true)).await;
+    let spans =
+        reading.unwrap_or_else(|_| Err("it is not responding".to_owned())).unwrap_or_else(|why| {
+            warnings
+                .push(format!("the backups in {} may have later changes: {why}", folder.display()));
+            Vec::new()
+        });
+    let mut complete_until = own.time;
+    for end in spans.into_iter().map(|(_, span)| span.end) {
+        let Position { epoch, index, records, digest, time } = end.position;
+        if (epoch, records, digest) == (own.epoch, own.records, own.digest) {
+            complete_until = complete_until.max(end.complete_until);
+        } else if (epoch, records) >= (own.epoch, own.records)
+            || (epoch == own.epoch && index >= own.index)
+        {
+            return Err(RecoverRefusal::BackupsAhead { folder, until: rfc3339(time) });
+        }
+    }
+    Ok(complete_until)
 }
 
-/// An id that no node has.
-const VISITOR: NodeId = 0;
-
-/// Makes this node, which must be stopped, the only one of its cluster.
+/// Makes this node, which must be stopped, the only one of its cluster, and closes `gap`.
 ///
 /// # Errors
 /// As [`remains`], or when the store cannot be written.
-pub async fn recover(config: &Config) -> Result<(), NodeError> {
+pub async fn recover(config: &Config, gap: Gap) -> Result<(), NodeError> {
     let (identity, _) = identity(config).await?;
-    Ok(watchword_cluster::recover(&config.data_dir, identity.node, clock::now()).await?)
+    watchword_cluster::recover(&config.data_dir, identity.node, gap).await?;
+    // The gap covers it if the directory is a copy.
+    declare_move(config)
 }
 
 #[cfg(test)]

@@ -60,6 +60,7 @@ impl RestartKeys {
             log,
             raft,
             names_radius: _,
+            is_rehearsal: _,
         } = config;
         let PeersConfig { listen: peers, advertise, search: _, outbound_only } = peers;
         let balancers = [

@@ -17,7 +17,8 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
-use watchword_admin::backup::writer::write_backups;
+use watchword_admin::backup::writer::{Prover, WriterSetup};
+use watchword_backup::Folder;
 use watchword_cluster::Cluster;
 
 use super::NodeError;
@@ -31,7 +32,7 @@ use super::naming::declaration;
 use super::port_gate::PortGate;
 use crate::config::Config;
 use crate::{admission, remote_management};
-use watchword_admin::{Admin, BackgroundTask, Caller, Host, LdapPorts, NodeSetup};
+use watchword_admin::{Admin, BackgroundTask, Host, LdapPorts, NodeSetup};
 use watchword_api::{OAUTH_METADATA_PATH, PRIVACYIDEA_PATH, SCIM_PATH, SSO_PATH};
 use watchword_auth::{Backends, JournalFile, Logins};
 use watchword_base::balancer::{BalancedListener, ClosingListener};
@@ -54,6 +55,8 @@ use watchword_front_web::{AlpnHandoff, HttpListener, Server};
 use watchword_keys::Keyring;
 use watchword_keys::certificate::{ServerCertificate, mutual_tls};
 
+/// The hidden command of this program that proves a backup.
+pub const PROOF_COMMAND: &str = "prove-backup";
 /// How long requests under way may take to finish when the node stops.
 pub(super) const GRACE: Duration = Duration::from_secs(5);
 /// How long calls may take to finish. A user who has just answered hears the greeting before he
@@ -339,11 +342,19 @@ impl Sockets {
         work.spawn(logins.clone().serve_as_deputy(journal, stop.clone()));
         work.spawn(logins.prompts.clone().process_sms_reports(stop.clone()));
         work.spawn(logins.observations.gateways.clone().run(stop.clone()));
-        for task in BackgroundTask::ALL {
-            work.spawn(admin.clone().run(*task));
+        if !config.is_rehearsal {
+            for task in BackgroundTask::ALL {
+                work.spawn(admin.clone().run(*task));
+            }
+            let setup = WriterSetup {
+                folder: Folder::at(config.backup_folder()),
+                base_hook: config.hooks.backup.clone(),
+                journal_hook: config.hooks.journal.clone(),
+                prover: Prover::Child(PROOF_COMMAND),
+                data_dir: Some(config.data_dir.clone()),
+            };
+            work.spawn(admin.write_backups(setup));
         }
-        let backups = config.backup_dir.clone().unwrap_or_else(|| config.data_dir.join("backups"));
-        work.spawn(write_backups(Caller::clone(&admin), backups, config.hooks.backup.clone()));
         let exchanges = Arc::new(RadiusHandler::new(logins.clone(), keys.clone(), &config.radius));
         for listener in self.radius.into_iter().chain(self.accounting) {
             tasks.spawn(gate.hold(listener.serve(exchanges.clone(), stop.clone(), tasks.clone())));
@@ -368,7 +379,7 @@ impl Sockets {
         if let Some(certificate) = ldap_ports.certificate.clone() {
             tasks.spawn(certificate.follow(stop.clone()));
         }
-        if config.ldap.is_none() {
+        if config.ldap.is_none() && !config.is_rehearsal {
             // Never a wider interface than the configuration names.
             let https = config.https.as_ref().map(|https| &https.listen);
             let address = config.radius.listen.first().or(https).unwrap_or(&config.peers.listen);

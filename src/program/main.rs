@@ -116,11 +116,14 @@ enum Command {
     RecoveryKey(cluster::recovery_key::RecoveryKeyCommand),
     /// Keep a copy of the backups that the cluster cannot change
     Mirror(host::mirror::MirrorArgs),
-    /// Verify a backup
-    Verify(host::backup::VerifyArgs),
-    /// Create the first node of a new cluster from a backup
+    /// Verify a backup file or folder
     #[command(mut_args = hide_api_flags)]
-    Restore(host::backup::RestoreArgs),
+    Verify(host::verify::VerifyArgs),
+    #[command(name = watchword_node::PROOF_COMMAND, hide = true)]
+    ProveBackup,
+    /// Restore the cluster from its backups, or rehearse that
+    #[command(mut_args = hide_api_flags)]
+    Restore(host::restore::RestoreArgs),
     /// Manage the HTTPS certificate
     #[command(subcommand)]
     Certificate(administration::certificate::CertificateCommand),
@@ -281,12 +284,11 @@ fn run(command: Command) -> Done {
         Command::Rekey(args) => host::rekey::run(&args),
         Command::Backup(args) => host::backup::backup(&args),
         Command::BackupSchedule(command) => cluster::backup_schedule::run(command),
-        Command::Verify(args) => host::backup::verify(&args),
-        Command::Restore(args) => {
-            host::ownership::making(&args.node, || host::backup::restore(&args))
-        }
         Command::RecoveryKey(command) => cluster::recovery_key::run(command),
         Command::Mirror(args) => host::mirror::run(&args),
+        Command::Verify(args) => host::verify::verify(&args),
+        Command::ProveBackup => host::verify::prove(),
+        Command::Restore(args) => host::restore::restore(&args),
         Command::User(command) => users::user::run(command),
         Command::Recovery(command) => users::recoveries::run(command),
         Command::Group(command) => users::groups::run(command),

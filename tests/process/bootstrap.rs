@@ -90,7 +90,17 @@ fn a_restored_node_has_its_configured_name_and_site_unless_a_flag_overrides_them
     let [new, ..] = three();
     let text = fs::read_to_string(new.config()).expect("its file");
     new.write_file("watchword.toml", &(text + "name = 'fra-1'\nsite = 'Frankfurt'\n"));
-    new.cli(&["restore", &file, "--passphrase-file", &passphrase, "--site", "Berlin"]).done();
+    new.cli(&[
+        "restore",
+        &file,
+        "--lost-nodes",
+        "1",
+        "--passphrase-file",
+        &passphrase,
+        "--site",
+        "Berlin",
+    ])
+    .done();
     let members = new.serve().cli(&["members", "--format", "json"]).json();
     assert!(members[0]["name"] == "fra-1" && members[0]["site"] == "Berlin", "{members}");
 }

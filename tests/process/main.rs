@@ -12,4 +12,5 @@ mod cli;
 mod manual;
 mod mirror;
 mod replication;
+mod restore;
 mod saved_logs;

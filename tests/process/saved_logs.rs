@@ -8,6 +8,8 @@ use watchword_radius::packet::Code;
 
 use crate::harness::{Directory, KEY, Nas, Node, Outcome, may_look_again};
 
+const RESTORE: &[&str] = &["restore", "--lost-nodes", "1"];
+
 /// A folder for backups, with their passphrase.
 struct Vault(Directory);
 
@@ -83,25 +85,34 @@ fn a_restore_brings_back_the_logs_up_to_the_backup_without_erased_users() {
         saved.to_string().contains("wifi") && !saved.to_string().contains("\"about\":\"mail\"")
     );
 
+    fs::remove_file(vault.0.path("wednesday")).expect("removed");
     let new = Directory::for_peers();
-    println!("{}", vault.run(Some(&new), &["restore"], "tuesday").done());
+    println!("{}", vault.run(Some(&new), RESTORE, "tuesday").done());
     let node = new.serve();
     println!("{}", node.cli(&["audit", "verify"]).done());
     let mut restored = node.cli(&["audit", "--format", "json"]).json();
     let records = restored.as_array_mut().expect("records");
     let last = records.pop().expect("a record");
+    assert_eq!(records.pop().expect("a record")["action"], "cluster.gap");
     // Only a running node links an entry to its user or application.
     for record in records {
         record.as_object_mut().expect("an object").remove("target");
     }
     assert_eq!((last["action"].as_str(), restored), (Some("cluster.restore"), saved));
     node.add_client("printer", "127.0.0.4", &[]);
-    assert!(node.stop().0.serve().cli(&["audit", "verify"]).done().contains("records are intact"));
+    let node = node.stop().0.serve();
+    assert!(node.cli(&["audit", "verify"]).done().contains("records are intact"));
+    node.kill().wipe();
 
+    // Only the logs know of the erasure.
+    let aside = Directory::new();
+    fs::rename(vault.0.path("tuesday"), aside.path("tuesday")).expect("moved");
     let older = Directory::for_peers();
-    let said = vault.run(Some(&older), &["restore"], "monday").done();
-    assert!(said.contains("erase them again: kimberly"), "{said}");
-    older.serve().cli(&["audit", "verify"]).done();
+    assert!(vault.run(Some(&older), RESTORE, "monday").done().contains("1 user,"));
+    let node = older.serve();
+    node.cli(&["audit", "verify"]).done();
+    node.kill().wipe();
+    fs::rename(aside.path("tuesday"), vault.0.path("tuesday")).expect("moved");
 
     let first = &entries(&entries(&vault.0.path(""), "watchword-logs")[0], ".log")[0];
     let mut bytes = fs::read(first).expect("a segment");
@@ -109,7 +120,7 @@ fn a_restore_brings_back_the_logs_up_to_the_backup_without_erased_users() {
     fs::write(first, bytes).expect("written");
     assert!(vault.run(None, &["verify"], "tuesday").stderr.contains("00.log is corrupt"));
     let partial = Directory::for_peers();
-    let said = vault.run(Some(&partial), &["restore"], "tuesday").done();
+    let said = vault.run(Some(&partial), RESTORE, "tuesday").done();
     assert!(said.contains("earlier records were not restored"), "{said}");
     partial.serve().cli(&["audit", "verify"]).done();
 }
@@ -135,12 +146,15 @@ fn the_hook_copies_a_scheduled_backup_with_its_logs_and_its_failure_is_an_alert(
         &passphrase,
     ]);
     let begun = Instant::now();
-    while !node.cli(&["alert", "list"]).stdout.contains("no route") {
+    // The first backup has the generated recovery key.
+    while !node.cli(&["alert", "list"]).stdout.contains("no route")
+        || !vault
+            .run(None, &["verify"], "latest")
+            .stdout
+            .contains("audit and sign-in logs verified")
+    {
         assert!(may_look_again(begun), "{}", node.process());
     }
-    assert!(
-        vault.run(None, &["verify"], "latest").done().contains("audit and sign-in logs verified")
-    );
 }
 
 #[test]

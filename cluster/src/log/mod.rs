@@ -14,4 +14,5 @@ pub(crate) mod raft_log;
 pub(crate) mod sidecar;
 pub(crate) mod snapshot;
 pub(crate) mod snapshot_schedule;
+pub(crate) mod tail;
 pub(crate) mod write_hook;

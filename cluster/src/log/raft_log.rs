@@ -91,6 +91,11 @@ impl LogStore {
         self.recent().bytes_max = WITNESS_CACHE_BYTES_MAX;
     }
 
+    /// The index of the oldest entry that the log holds, or will hold.
+    pub(crate) fn start(&self) -> u64 {
+        self.recent().start
+    }
+
     /// The data keys under which the log may have entries.
     pub(crate) fn sealed_under(&self) -> BTreeSet<KeyId> {
         let recent = self.recent();

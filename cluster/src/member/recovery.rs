@@ -9,8 +9,9 @@ use std::path::Path;
 use openraft::BasicNode;
 use openraft::entry::RaftEntry as _;
 use watchword_base::compiled_here;
-use watchword_core::command::Recover;
+use watchword_core::command::{CloseGap, Recover};
 use watchword_core::format::Format;
+use watchword_core::gap::Gap;
 use watchword_core::time::Timestamp;
 use watchword_core::{Entry, State};
 
@@ -30,7 +31,6 @@ use crate::status::Member;
 use crate::storage::{self, OpenError};
 
 /// The content of the store of a node that will continue alone.
-#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SurvivingStore {
     /// Index and term of the last entry.
     pub last: (u64, u64),
@@ -38,6 +38,8 @@ pub struct SurvivingStore {
     pub voters: Vec<NodeId>,
     /// All members but this node.
     pub others: Vec<Member>,
+    /// The state after the last entry, committed or not.
+    pub state: State,
 }
 
 /// Reads the store in `data_dir`. Changes nothing.
@@ -47,6 +49,7 @@ pub struct SurvivingStore {
 #[compiled_here]
 pub async fn remains(data_dir: &Path, node_id: NodeId) -> Result<SurvivingStore, OpenError> {
     let (disk, recovered) = open_store(data_dir, node_id).await?;
+    let state = final_state(&disk, &recovered).await;
     close(data_dir, disk).await?;
     let last = recovered.last.ok_or_else(|| OpenError::Missing(data_dir.to_owned()))?;
     let voters = recovered.effective_membership().map(|stored| stored.voter_ids().collect());
@@ -54,7 +57,30 @@ pub async fn remains(data_dir: &Path, node_id: NodeId) -> Result<SurvivingStore,
         last: (last.index, last.leader_id.term),
         voters: voters.unwrap_or_default(),
         others: others(&recovered, node_id),
+        state: state.map_err(failed(data_dir))?,
     })
+}
+
+/// Applies all entries of a store, as its node does once it is alone.
+async fn final_state(disk: &Medium, recovered: &RecoveredStore) -> io::Result<State> {
+    let mut state = match &recovered.snapshot {
+        Some(snapshot) => {
+            State::decode(&disk.read_snapshot(snapshot.clone()).await?).map_err(io::Error::other)?
+        }
+        None => State::default(),
+    };
+    let mut next = recovered.covered().map_or(0, |covered| covered.index + 1);
+    let end = recovered.last.map_or(0, |last| last.index + 1);
+    while next < end {
+        for entry in disk.read_existing(next, end).await? {
+            if let Payload::Normal(command) = &entry.payload {
+                state.apply(next, command.entry());
+            }
+            next += 1;
+        }
+        state.take_records();
+    }
+    Ok(state)
 }
 
 /// All members but `me`, and where they are reached.
@@ -65,17 +91,17 @@ fn others(recovered: &RecoveredStore, me: NodeId) -> Vec<Member> {
 }
 
 /// Makes `node_id` the only voter in its store, and removes all other nodes from the record, in one
-/// step. Entries that the lost majority has committed and this node does not have are lost. `now`
-/// is written down in case another node does the same.
+/// step. Entries that the lost majority has committed and this node does not have are lost, so the node
+/// closes `gap`, at the newest feature level. Its time is written down in case another node does the same.
 ///
 /// # Errors
 /// As [`remains`], or when the store fails.
 #[compiled_here]
-pub async fn recover(data_dir: &Path, node_id: NodeId, now: Timestamp) -> Result<(), OpenError> {
+pub async fn recover(data_dir: &Path, node_id: NodeId, gap: Gap) -> Result<(), OpenError> {
     let (disk, recovered) = open_store(data_dir, node_id).await?;
-    let apart = RecoveryRecord::new(data_dir, now, others(&recovered, node_id));
+    let apart = RecoveryRecord::new(data_dir, gap.noticed, others(&recovered, node_id));
     let written = match apart.and_then(|apart| apart.write(data_dir)) {
-        Ok(()) => recover_alone(&disk, &recovered, node_id).await,
+        Ok(()) => recover_alone(&disk, &recovered, node_id, gap).await,
         Err(error) => Err(error),
     };
     close(data_dir, disk).await?;
@@ -87,10 +113,14 @@ pub async fn recover(data_dir: &Path, node_id: NodeId, now: Timestamp) -> Result
 /// # Errors
 /// When the disk holds no store of this node.
 #[compiled_here]
-pub async fn recover_in_memory(disk: &MemoryDisk, node_id: NodeId) -> Result<(), OpenError> {
+pub async fn recover_in_memory(
+    disk: &MemoryDisk,
+    node_id: NodeId,
+    gap: Gap,
+) -> Result<(), OpenError> {
     let memory = Path::new("memory");
     let (medium, recovered) = disk.open(node_id)?;
-    let written = recover_alone(&medium, &recovered, node_id).await;
+    let written = recover_alone(&medium, &recovered, node_id, gap).await;
     close(memory, medium).await?;
     written.map_err(failed(memory))
 }
@@ -99,7 +129,10 @@ async fn recover_alone(
     disk: &Medium,
     recovered: &RecoveredStore,
     node_id: NodeId,
+    mut gap: Gap,
 ) -> io::Result<()> {
+    let state = final_state(disk, recovered).await?;
+    gap.last_known = gap.last_known.max(state.time());
     let last = recovered.last.ok_or_else(|| io::Error::other("the store is empty"))?;
     let address = recovered
         .effective_membership()
@@ -110,21 +143,33 @@ async fn recover_alone(
     let voted = recovered.vote.map_or(0, |vote| vote.leader_id.term);
     let term = voted.max(last.leader_id.term) + 1;
     disk.call(|done| StoreRequest::Vote { vote: Vote::new(term, node_id), done }).await?;
-    // No other node has confirmed this node's clock, so the state's time stays as it is.
-    let command = Entry { time: Timestamp(0), command: Recover { node: node_id }.into() };
-    let entry =
-        |offset: u64, payload| RaftEntry::new(log_id(term, node_id, last.index + offset), payload);
     let alone = Membership::from(BTreeMap::from([(node_id, address.clone())]));
-    let entries = vec![
-        entry(1, Payload::Membership(alone)),
-        entry(
-            2,
-            Payload::Normal(
-                EncodedCommand::new(command, Format::OLDEST).map_err(io::Error::other)?,
-            ),
-        ),
-    ];
-    disk.append(entries).await
+    let mut payloads = vec![Payload::Membership(alone)];
+    let mut commands = state.raise_to_newest().commands;
+    commands.push(Recover { node: node_id }.into());
+    commands.push(CloseGap { node: node_id, gap }.into());
+    for command in commands {
+        let format = Format::of_level(command.feature_level());
+        // No other node has confirmed this node's clock, so the entries have no time.
+        let encoded = EncodedCommand::new(Entry { time: Timestamp(0), command }, format);
+        payloads.push(Payload::Normal(encoded.map_err(io::Error::other)?));
+    }
+    let entries = (last.index + 1..).zip(payloads);
+    let entries = entries.map(|(index, it)| RaftEntry::new(log_id(term, node_id, index), it));
+    disk.append(entries.collect()).await
+}
+
+/// Has the node that is being restored in `data_dir` call the `lost` nodes, so that they stop if they return.
+///
+/// # Errors
+/// When that cannot be written down.
+pub fn note_lost_nodes(
+    data_dir: &Path,
+    now: Timestamp,
+    lost: Vec<Member>,
+) -> Result<(), OpenError> {
+    let record = RecoveryRecord::new(data_dir, now, lost);
+    record.and_then(|record| record.write(data_dir)).map_err(failed(data_dir))
 }
 
 /// Creates a store that begins with `state`, as of log index `index`, with this node as the only

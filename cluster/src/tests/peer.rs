@@ -152,7 +152,15 @@ async fn a_node_that_missed_a_recovery_is_told_that_it_was_removed() {
     let cluster = Cluster::create(options(dir.path()), "a:1".into()).await.expect("created");
     cluster.propose(add_user(1)).await.expect("applied");
     cluster.shutdown().await.expect("closed");
-    crate::recover(dir.path(), 1, Timestamp(1)).await.expect("recovered");
+    let gap = watchword_core::gap::Gap {
+        cause: watchword_core::gap::GapCause::Recovery,
+        last_known: Timestamp(0),
+        stopped_at: None,
+        noticed: Timestamp(1),
+        doubts: Vec::new(),
+        source: "node 1".into(),
+    };
+    crate::recover(dir.path(), 1, gap).await.expect("recovered");
     let cluster = Cluster::open(options(dir.path())).await.expect("opened");
     assert_eq!(cluster.state().user_count(), 1, "nothing is lost");
     assert_eq!(cluster.state().nodes().epoch(), 1);

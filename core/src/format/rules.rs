@@ -106,8 +106,6 @@ rules! {
         /// Invitations last up to 30 days, lead to the portal, and count until the first method is
         /// there. Reminders follow them.
         invites_to_portal,
-        /// Nodes have names and sites, and the leader may take a vote from a node that stays.
-        has_sites,
         /// A RADIUS directory may be an old server: it may wait for a push, and names that users give up are noted.
         has_old_servers,
         /// A node keeps new entries in a write-ahead log, and snapshots in files. Earlier releases look

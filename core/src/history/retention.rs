@@ -202,6 +202,12 @@ impl State {
         self.forget_expired_copies();
     }
 
+    /// This state as a backup holds it. A journal continues only the exact state.
+    #[must_use]
+    pub fn into_saved(self) -> Self {
+        if self.rules().backs_up_continuously { self } else { self.for_backup() }
+    }
+
     /// This state without what has expired or was erased. The replicas themselves must keep some of
     /// that while nodes of release 06e0438 may be among them.
     #[must_use]

@@ -1,11 +1,12 @@
 //! Where a deputy keeps its journal and its lease file: on disk, or in memory for a simulation.
 
-use std::fs::{self, File, Metadata, OpenOptions};
+use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::UNIX_EPOCH;
+
+use watchword_base::file_identity::file_identity;
 
 /// Bytes that survive a power cut. The calls may block.
 pub trait JournalStorage: Send + Sync {
@@ -71,7 +72,7 @@ impl JournalStorage for JournalFile {
         };
         Ok(StoredLease {
             bytes: bytes.to_vec(),
-            is_copy: *written_as != identity(&fs::metadata(&path)?),
+            is_copy: *written_as != file_identity(&fs::metadata(&path)?),
         })
     }
 
@@ -80,7 +81,7 @@ impl JournalStorage for JournalFile {
         let new = self.data_dir.join("lease.new");
         let mut options = OpenOptions::new();
         let mut file = options.write(true).create(true).truncate(true).mode(0o600).open(&new)?;
-        file.write_all(&[&identity(&file.metadata()?)[..], bytes].concat())?;
+        file.write_all(&[&file_identity(&file.metadata()?)[..], bytes].concat())?;
         file.sync_all()?;
         fs::rename(&new, self.data_dir.join("lease"))?;
         File::open(&self.data_dir)?.sync_all()
@@ -96,12 +97,6 @@ impl JournalStorage for JournalFile {
         // The file may be new.
         if offset == 0 { File::open(&self.data_dir)?.sync_all() } else { Ok(()) }
     }
-}
-
-/// When the file was created. If the file system does not say, its inode number.
-fn identity(file: &Metadata) -> [u8; 16] {
-    let created = file.created().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-    created.map_or(file.ino().into(), |since| since.as_nanos()).to_be_bytes()
 }
 
 fn read_or_empty(path: &Path) -> io::Result<Vec<u8>> {

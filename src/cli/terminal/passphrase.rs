@@ -12,7 +12,7 @@ use crate::terminal::input::{ask, ask_new_password, warn_of_stray_characters};
 /// Says where the passphrase comes from.
 #[derive(Args)]
 pub struct PassphraseArgs {
-    /// File containing the passphrase, readable only by its owner [default: prompt]
+    /// File containing the passphrase or recovery key, readable only by its owner [default: prompt]
     #[arg(long, value_name = "FILE")]
     pub(crate) passphrase_file: Option<PathBuf>,
 }
@@ -24,6 +24,11 @@ struct GivenPassphrase {
 }
 
 impl PassphraseArgs {
+    /// Whether a file was named.
+    pub fn is_given(&self) -> bool {
+        self.passphrase_file.is_some()
+    }
+
     /// Reads the passphrase. A terminal asks twice for a new one.
     pub fn read(&self, is_new: bool) -> Result<Zeroizing<String>, Failure> {
         Ok(self.given(is_new)?.passphrase)
@@ -34,7 +39,7 @@ impl PassphraseArgs {
             let typed = if is_new {
                 ask_new_password()?
             } else {
-                ask("Backup passphrase: ")?.unwrap_or_default()
+                ask("Recovery key or backup passphrase: ")?.unwrap_or_default()
             };
             return Ok(GivenPassphrase { passphrase: Zeroizing::new(typed), file: None });
         };

@@ -37,6 +37,9 @@ pub use node::NodeConfig;
 pub use outbound::{HooksConfig, ProxyConfig};
 pub use raft::{Profile, RaftConfig};
 
+const PACKAGED_DATA: &str = "/var/lib/watchword";
+const PACKAGED_BACKUPS: &str = "/var/backups/watchword";
+
 /// The whole file.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -44,7 +47,7 @@ pub struct Config {
     /// Where this node keeps its log, snapshots, keyring and admin socket. Only the user that runs
     /// Watchword may have access.
     pub data_dir: PathBuf,
-    /// Where this node writes its scheduled backups. Without it: `backups` in `data_dir`.
+    /// Where this node writes its backups; see [`Config::backup_folder`].
     pub backup_dir: Option<PathBuf>,
     /// Whether each listener at `0.0.0.0` also takes IPv6, if the host has that.
     #[serde(default)]
@@ -91,6 +94,9 @@ pub struct Config {
     /// Whether the file has a section `[radius]`. A full node answers RADIUS also without it.
     #[serde(skip)]
     pub names_radius: bool,
+    /// Whether the node is the copy of a rehearsal, which must reach nothing.
+    #[serde(skip)]
+    pub is_rehearsal: bool,
 }
 
 /// `[peers]`
@@ -272,6 +278,34 @@ impl Config {
             dual_stack::apply(&mut config);
         }
         Ok(config)
+    }
+
+    /// Reads `text`, which is in the file `path`. The environment is that of production, so it changes nothing.
+    pub(crate) fn for_rehearsal(path: &Path, text: &str) -> Result<Self, ConfigError> {
+        let mut config = Self::parse(path, text, &Overrides::among([]))?;
+        resolve(path, &mut config.data_dir, [&mut config.backup_dir]);
+        config.key.resolve(path);
+        Ok(Self { is_rehearsal: true, ..config })
+    }
+
+    /// Where this node writes its backups. By default that is outside the data directory, which a restore
+    /// replaces, unless the node can write nowhere else.
+    pub fn backup_folder(&self) -> PathBuf {
+        if let Some(folder) = &self.backup_dir {
+            return folder.clone();
+        }
+        let packaged = Path::new(PACKAGED_BACKUPS);
+        if self.data_dir.starts_with(PACKAGED_DATA) && packaged.is_dir() {
+            return packaged.to_owned();
+        }
+        let inside = self.data_dir.join("backups");
+        let (Some(parent), Some(name)) = (self.data_dir.parent(), self.data_dir.file_name()) else {
+            return inside;
+        };
+        let beside = parent.join(format!("{}-backups", name.display()));
+        let is_writable =
+            rustix::fs::access(parent.join("."), rustix::fs::Access::WRITE_OK).is_ok();
+        if beside.is_dir() || is_writable { beside } else { inside }
     }
 
     fn parse(path: &Path, text: &str, overrides: &Overrides) -> Result<Self, ConfigError> {

@@ -53,6 +53,8 @@ impl ProxyConfig {
 pub struct HooksConfig {
     /// Runs after each scheduled backup.
     pub backup: Option<Hook>,
+    /// Runs after each backup journal that is closed.
+    pub journal: Option<Hook>,
     /// Publishes and removes the TXT records of ACME's DNS-01.
     pub acme_dns: Option<Hook>,
 }

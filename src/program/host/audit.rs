@@ -38,7 +38,7 @@ enum AuditCommand {
 
 pub(crate) fn run(args: &AuditArgs) -> Done {
     match &args.command {
-        Some(AuditCommand::Read(args)) => saved_logs::read(args),
+        Some(AuditCommand::Read(read)) => saved_logs::read(read, &args.node.config),
         Some(AuditCommand::Verify) => verify(&args.node),
         Some(AuditCommand::Review(review)) => review::run(review, &args.node),
         None => show(&args.filter, &args.node),

@@ -95,8 +95,11 @@ fn check_key_and_fronts(config: &Config, is_running: bool, report: &mut Report) 
         let opened = proxy.open().map_err(|error| chain(&error));
         report.add("outbound_proxy", opened.map(|_| "the settings are valid".to_owned()))?;
     }
-    let hooks =
-        [("hooks.backup", &config.hooks.backup), ("hooks.acme_dns", &config.hooks.acme_dns)];
+    let hooks = [
+        ("hooks.backup", &config.hooks.backup),
+        ("hooks.journal", &config.hooks.journal),
+        ("hooks.acme_dns", &config.hooks.acme_dns),
+    ];
     for (name, hook) in hooks {
         let Some(program) = hook.as_ref().map(|hook| hook.program()) else { continue };
         let found = rustix::fs::access(program, rustix::fs::Access::EXEC_OK);

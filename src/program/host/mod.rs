@@ -2,8 +2,10 @@
 
 pub(crate) mod audit;
 pub(crate) mod backup;
+mod backup_source;
 pub(crate) mod check;
 pub(crate) mod delivery;
+mod gap;
 pub(crate) mod init;
 mod ip_family;
 pub(crate) mod join;
@@ -15,11 +17,13 @@ pub(crate) mod ownership;
 pub(crate) mod portal;
 pub(crate) mod recover;
 pub(crate) mod rekey;
+pub(crate) mod restore;
 mod saved_logs;
 pub(crate) mod serve;
 pub(crate) mod service;
 pub(crate) mod socket;
 pub(crate) mod support;
+pub(crate) mod verify;
 
 use clap::Arg;
 use tokio::runtime::{Builder, Runtime};

@@ -1,12 +1,15 @@
 //! `recover`: lets a node continue alone when the majority of its cluster is lost for good.
 
 use clap::Args;
+use watchword_base::clock::{self, rfc3339};
 use watchword_cli::terminal::confirm::{ask, can_ask};
 use watchword_cli::terminal::output::{print_lines, print_note};
 use watchword_cli::{Done, Failure, NodeArgs};
+use watchword_core::gap::{Gap, GapCause};
 use watchword_node::config::Config;
 use watchword_node::{Remains, logging};
 
+use crate::host::gap::{self, StopArgs};
 use crate::host::node_runtime;
 use crate::host::service::how_to_run;
 
@@ -34,6 +37,8 @@ pub(crate) struct RecoverArgs {
     #[arg(long, value_name = "ID,…", value_delimiter = ',', requires = "yes")]
     lost_nodes: Option<Vec<u64>>,
     #[command(flatten)]
+    stop: StopArgs,
+    #[command(flatten)]
     pub(crate) node: NodeArgs,
 }
 
@@ -41,12 +46,13 @@ pub(crate) fn recover(args: &RecoverArgs) -> Done {
     let config = Config::read(&args.node.config)?;
     logging::start(&config.log)?;
     let runtime = node_runtime()?;
-    let Remains { store, mut warnings, silent } =
+    let Remains { store, mut warnings, silent, last_known } =
         runtime.block_on(watchword_node::remains(&config))?;
     let (index, term) = store.last;
     let found = format!(
-        "this node's log ends at entry {index} of term {term}; the voters are {}",
-        listed(&store.voters)
+        "this node's log ends at entry {index} of term {term}; the voters are {}; its data is complete up to {}",
+        listed(&store.voters),
+        rfc3339(last_known)
     );
     warnings.extend(silence_warning(&silent));
     if !args.yes {
@@ -66,7 +72,19 @@ pub(crate) fn recover(args: &RecoverArgs) -> Done {
         // The link may have healed while the question was open.
         check_named(&runtime.block_on(watchword_node::remains(&config))?.silent, &lost)?;
     }
-    runtime.block_on(watchword_node::recover(&config))?;
+    let gap = Gap {
+        cause: GapCause::Recovery,
+        last_known,
+        stopped_at: args.stop.read(last_known)?,
+        noticed: clock::now(),
+        doubts: Vec::new(),
+        source: config.data_dir.display().to_string().into(),
+    };
+    if !store.state.raise_to_newest().commands.is_empty() {
+        warnings.push("the upgrade was finished, so all nodes must run this release".to_owned());
+    }
+    warnings.extend(gap::describe(&gap));
+    runtime.block_on(watchword_node::recover(&config, gap))?;
     let (file, run) = (args.node.config.display(), how_to_run(&args.node.config));
     let warnings: String = warnings.iter().map(|warning| format!("\n{warning}")).collect();
     print_lines(&format!(

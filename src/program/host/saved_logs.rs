@@ -14,16 +14,16 @@ use watchword_cli::terminal::output::{CsvArgs, FormatArgs, counted, print_line, 
 use watchword_cli::terminal::passphrase::PassphraseArgs;
 use watchword_cli::{Done, Failure};
 use watchword_core::time::Timestamp;
-use watchword_node::RestoredLogs;
+use watchword_node::restore::SavedCluster;
 
-use super::backup::open;
+use super::backup_source::{self, Opened};
 
 const NO_LOGS: &str = "no watchword-logs folder of this cluster is beside the backup file";
 
 #[derive(Args)]
 pub(crate) struct ReadArgs {
-    /// Backup file; its watchword-logs folder must be beside it
-    #[arg(value_name = "FILE")]
+    /// Backup folder, or a backup file with its watchword-logs folder beside it
+    #[arg(value_name = "PATH")]
     backup: PathBuf,
     #[command(flatten)]
     passphrase: PassphraseArgs,
@@ -77,42 +77,38 @@ pub(super) fn verify(file: &Path, backup: &Backup) -> Done {
              them, add --without-logs"
         )));
     };
+    verify_all(&mut logs)
+}
+
+pub(super) fn verify_all(logs: &mut SavedLogs) -> Done {
     let report = logs.verify();
     check(&report)?;
     print_line(&format!("audit and sign-in logs verified: {}", describe(&report)))
 }
 
-/// The logs to restore with `backup`, and what to say about them. Users wait for a restore, so no
-/// problem of the logs stops it.
-pub(super) fn for_restore(file: &Path, backup: &Backup) -> (Option<RestoredLogs>, String) {
-    let not_restored =
-        |why: &str| format!("WARNING: the audit and sign-in logs were not restored: {why}.\n");
-    let mut saved = match SavedLogs::find(file, backup) {
-        Ok(Some(saved)) => saved,
-        Ok(None) => return (None, not_restored(NO_LOGS)),
-        Err(error) => return (None, not_restored(&chain(&error))),
-    };
-    let report = saved.verify();
-    let mut said = format!("Audit and sign-in logs restored: {}.\n", describe(&report));
-    if let Err(Failure(problems)) = check(&report) {
-        said += &format!(
+/// What to say about the logs of a restore. Users wait for it, so no problem of the logs stops it.
+pub(super) fn describe_restored(saved: &SavedCluster) -> Vec<String> {
+    let report = &saved.log_report;
+    let mut lines = vec![format!("Audit and sign-in logs restored: {}.", describe(report))];
+    match check(report) {
+        Ok(()) => {}
+        Err(Failure(problems)) if saved.has_saved_logs() => lines.push(format!(
             "WARNING: earlier records were not restored: {problems}. To see the intact files, run: \
-             watchword audit read\n"
-        );
+             watchword audit read"
+        )),
+        Err(_) => lines.push(format!("WARNING: earlier records were not restored: {NO_LOGS}.")),
     }
-    let erased = saved.erased_users();
-    if !erased.is_empty() {
-        let names = erased.join(", ");
-        said += &format!(
-            "WARNING: these users were erased after the backup; erase them again: {names}\n"
-        );
-    }
-    (Some(RestoredLogs { saved, first: report.first }), said)
+    lines
 }
 
-pub(crate) fn read(args: &ReadArgs) -> Done {
-    let backup = open(&args.backup, &args.passphrase)?;
-    let mut logs = SavedLogs::find(&args.backup, &backup)?.ok_or_else(|| Failure::new(NO_LOGS))?;
+pub(crate) fn read(args: &ReadArgs, config: &Path) -> Done {
+    let paths = std::slice::from_ref(&args.backup);
+    let mut logs = match backup_source::open(paths, &args.passphrase, config)? {
+        Opened::Replay { logs, .. } => *logs,
+        Opened::File(backup) => {
+            SavedLogs::find(&args.backup, &backup)?.ok_or_else(|| Failure::new(NO_LOGS))?
+        }
+    };
     let since = Timestamp(args.since.map_or(0, audit::ms_ago));
     let filter = LogFilter { user: args.user.clone(), since };
     if args.sign_ins {

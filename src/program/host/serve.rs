@@ -40,6 +40,9 @@ pub(crate) struct ServeArgs {
     /// Run a removed node in read-only mode, so that local commands can read its data
     #[arg(long)]
     read_only: bool,
+    /// Confirm that the data directory was moved here after the node stopped, so that it lacks nothing
+    #[arg(long, conflicts_with = "read_only")]
+    moved: bool,
     /// Stop when standard input is closed
     #[arg(long, hide = true)]
     while_stdin_open: bool,
@@ -54,6 +57,9 @@ pub(crate) fn serve(args: &ServeArgs) -> Done {
     }
     let config = Config::read(&args.node.config)?;
     logging::start(&config.log)?;
+    if args.moved {
+        watchword_node::declare_move(&config)?;
+    }
     let mode = if args.read_only { Mode::ReadOnly } else { Mode::Member };
     run(&config, &args.node.config, mode, args.while_stdin_open)
 }

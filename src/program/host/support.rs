@@ -156,6 +156,7 @@ fn describe_config(config: &Config) -> Value {
         "bootstrap": config.bootstrap.is_some(),
         "outbound_proxy": config.outbound_proxy.is_some(),
         "backup_hook": config.hooks.backup.is_some(),
+        "journal_hook": config.hooks.journal.is_some(),
         "acme_dns_hook": config.hooks.acme_dns.is_some(),
     })
 }

@@ -17,6 +17,7 @@ use turmoil::Sim;
 use watchword_admin::BackgroundTask;
 use watchword_cluster::{ReadError, Role, Status, recover_in_memory};
 use watchword_core::format::FEATURE_LEVEL;
+use watchword_core::gap::{Gap, GapCause};
 use watchword_core::node::FOUNDER;
 use watchword_sim::cluster_setup::{ClusterSetup, Placement, admit_as, place_founder, wait_until};
 use watchword_sim::environment::entropy;
@@ -232,9 +233,18 @@ impl Scene {
 
     /// Stops all nodes that are not cut off, and lets this one go on, like `watchword recover`.
     pub(crate) async fn recover(&self) {
+        let last_known = self.run(async |node| node.cluster.state_complete_until()).await;
         self.kill_reachable().await;
         let disk = self.host().disk.borrow().clone();
-        recover_in_memory(&disk, self.node_id()).await.expect("it recovers");
+        let gap = Gap {
+            cause: GapCause::Recovery,
+            last_known: last_known.unwrap_or_default(),
+            stopped_at: Some(watchword_base::clock::now()),
+            noticed: watchword_base::clock::now(),
+            doubts: Vec::new(),
+            source: "data".into(),
+        };
+        recover_in_memory(&disk, self.node_id(), gap).await.expect("it recovers");
         self.power_on().await;
         self.settle().await;
     }

@@ -3,6 +3,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
+use std::process::Command;
 
 use watchword_radius::packet::Code;
 
@@ -35,6 +36,13 @@ pub(crate) fn backup(node: &Node) -> String {
     file.to_owned()
 }
 
+/// The command that restores `file` in `directory`, right after all nodes were lost.
+pub(crate) fn restore(directory: &Directory, file: &str) -> Command {
+    let mut command = directory.command(&["restore", file, "--lost-nodes", "all"]);
+    command.args(["--stopped-at", "now", "--passphrase-file", &passphrase(directory)]);
+    command
+}
+
 pub(crate) fn passphrase(directory: &Directory) -> String {
     let file = directory.write_file("backup.passphrase", PASSPHRASE);
     file.to_str().expect("UTF-8").to_owned()
@@ -55,9 +63,11 @@ fn what_the_backup_does_not_know_of_is_not_accepted_again() {
     let asked = wifi.ask(&Question::login("bob", "swordfish"));
     assert_eq!(asked.code, Code::AccessChallenge);
 
+    let _lost = node.kill();
     let new = Directory::for_peers();
     let restore = |name: &str| {
-        let naming = ["--name", name, "--site", "Dublin"];
+        let naming =
+            ["--lost-nodes", "1", "--stopped-at", "now", "--name", name, "--site", "Dublin"];
         new.cli(
             &[&["restore", &file, "--passphrase-file", &passphrase(&new)][..], &naming].concat(),
         )
@@ -66,7 +76,7 @@ fn what_the_backup_does_not_know_of_is_not_accepted_again() {
     assert!(slip.contains("invalid node name"), "{slip}");
     let said = restore("dub-1").done();
     assert!(said.contains("2 users, 2 methods") && said.contains("TOTP passcodes"), "{said}");
-    assert!(said.contains("were removed after") && said.contains("admin list"), "{said}");
+    assert!(said.contains("The gap is short"), "{said}");
     let again = new.cli(&["restore", &file, "--passphrase-file", &passphrase(&new)]).refused();
     assert!(again.contains("already"), "{again}");
     let new = new.serve();
@@ -84,13 +94,12 @@ fn what_the_backup_does_not_know_of_is_not_accepted_again() {
     let answer = Question::login("bob", &next).answering(&asked);
     assert_eq!(code_of(&mut wifi, &answer), Code::AccessReject, "a challenge of before");
     assert_eq!(new.last_reason(), "unknown challenge");
-    // Other nodes can join the new cluster. The old cluster does not get these members.
+    // Other nodes can join the new cluster.
     let second = Directory::for_peers().join(&new, &new.token(&[]));
     new.wait_for_voters(2);
     let members = second.cli(&["members", "--format", "json"]).json();
     assert_eq!([&members[0]["name"], &members[0]["site"]], ["dub-1", "Dublin"]);
     assert_eq!(Nas::new(&second).login("alice", &KEY.passcode(13)), Code::AccessAccept);
-    node.wait_for_voters(1);
 }
 
 #[test]
@@ -118,14 +127,22 @@ fn a_damaged_or_foreign_backup_is_refused_by_the_name_of_the_part() {
         let path = path.to_str().expect("UTF-8");
         let refused = verify(path).refused();
         assert!(refused.contains(reason), "{refused}");
-        let refused = directory.cli(&["restore", path, "--passphrase-file", &passphrase]);
+        let refused = directory.cli(&[
+            "restore",
+            path,
+            "--lost-nodes",
+            "all",
+            "--passphrase-file",
+            &passphrase,
+        ]);
         assert!(refused.refused().contains(reason));
+        fs::remove_file(path).expect("removed");
         assert!(!Path::new(&directory.path("data/raft")).exists(), "nothing is half made");
     }
     let other = directory.write_file("other.passphrase", "wrong horse battery");
     let other = other.to_str().expect("UTF-8");
     let refused = directory.plain(&["verify", &file, "--passphrase-file", other]).refused();
-    assert!(refused.contains("incorrect backup passphrase"), "{refused}");
+    assert!(refused.contains("incorrect recovery key or backup passphrase"), "{refused}");
     // The command never overwrites an existing file.
     let passphrase = node.directory().path("backup.passphrase");
     let passphrase = passphrase.to_str().expect("UTF-8");
@@ -177,13 +194,15 @@ fn typed_passphrase_opens_a_backup_whose_file_had_a_byte_order_mark() {
     node.cli_with(&["backup", &path("old")], &format!("\u{feff}\u{feff}{passphrase}\n")).done();
     for name in ["new", "old"] {
         let verify = |more: &[&str], typed: &str| {
-            let mut command = std::process::Command::new(crate::harness::program());
+            let mut command = Command::new(crate::harness::program());
             crate::harness::run(command.args(["verify", &path(name)]).args(more), typed)
         };
         verify(&["--passphrase-file", saved], "").done();
         verify(&[], passphrase).done();
         assert!(
-            verify(&[], "another passphrase").refused().contains("incorrect backup passphrase")
+            verify(&[], "another passphrase")
+                .refused()
+                .contains("incorrect recovery key or backup passphrase")
         );
     }
 }

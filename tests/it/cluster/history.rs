@@ -110,13 +110,13 @@ fn after_a_restore_without_logs_the_archive_begins_anew_and_former_users_can_be_
     node.cli(&["user", "delete", "johanna", "--yes"]).done();
     let (file, new) = (backup_without_logs(&node), Directory::for_peers());
     let (_with_the_backup, _) = node.stop();
-    new.cli(&["restore", &file, "--passphrase-file", &passphrase(&new)]).done();
+    crate::harness::run(&mut crate::cluster::backup::restore(&new, &file), "").done();
     let node = new.serve();
     let audit = node.cli(&["audit"]);
     assert_eq!(audit.stderr, "", "nothing is missing");
     assert!(audit.done().contains("cluster.restore"));
     let said = node.cli(&["audit", "verify"]).done();
-    assert!(said.starts_with("all 1 records are intact"), "{said}");
+    assert!(said.starts_with("all 2 records are intact"), "{said}");
 
     let data = node.cli(&["user", "data", "johanna"]).json();
     assert_eq!(data["logins"][0]["username"], "johanna", "{data}");
@@ -171,7 +171,7 @@ fn an_archive_that_is_put_back_after_a_restore_is_set_aside() {
     let (file, new) = (backup_without_logs(&node), Directory::for_peers());
     add_and_log_in(&node, "johanna");
     let (old, _) = node.stop();
-    new.cli(&["restore", &file, "--passphrase-file", &passphrase(&new)]).done();
+    crate::harness::run(&mut crate::cluster::backup::restore(&new, &file), "").done();
 
     let node = put_back(new, &before_backup, "archive.1").serve();
     add_and_log_in(&node, "kimberly");
@@ -188,7 +188,9 @@ fn restore_says_where_it_moves_an_archive_that_is_there_already() {
     let mut private = fs::DirBuilder::new();
     private.recursive(true).mode(0o700).create(new.path("data/archive")).expect("a folder");
     new.write_file("data/archive/00000000000000000000.segment", "saved");
-    let restored = new.cli(&["restore", &backup(&node), "--passphrase-file", &passphrase(&new)]);
+    let file = backup(&node);
+    let _lost = node.kill();
+    let restored = crate::harness::run(&mut crate::cluster::backup::restore(&new, &file), "");
     assert!(restored.stderr.contains("archive.1"), "{}", restored.stderr);
     restored.done();
     assert!(new.path("data/archive.1/00000000000000000000.segment").exists());

@@ -142,10 +142,11 @@ fn a_start_founds_what_an_init_has_left_and_ends_its_making() {
 fn a_restore_that_is_cut_off_anywhere_is_finished_by_the_same_command() {
     let node = node_to_back_up();
     let file = backup(&node);
+    let _lost = node.kill();
     let directory = Directory::for_peers();
     make_data(&directory);
     let passphrase = passphrase(&directory);
-    let restore = ["restore", &file, "--passphrase-file", &passphrase];
+    let restore = ["restore", &file, "--lost-nodes", "all", "--passphrase-file", &passphrase];
     directory.write_file("data/founding", "restore\n");
     // If `restore` is interrupted while it fills the store, there is no store yet.
     let store = directory.path("data/raft.restore");
@@ -171,19 +172,15 @@ fn a_restore_that_is_cut_off_anywhere_is_finished_by_the_same_command() {
 }
 
 #[test]
-fn a_restore_never_takes_up_a_node_of_the_cluster_that_the_backup_is_of() {
+fn restore_refuses_the_remains_of_a_node() {
     let node = node_to_back_up();
     let file = backup(&node);
     let (directory, _) = node.stop();
     let passphrase = passphrase(&directory);
-    let restore = ["restore", &file, "--passphrase-file", &passphrase];
+    let restore = ["restore", &file, "--lost-nodes", "all", "--passphrase-file", &passphrase];
     fs::remove_dir_all(directory.path("data/raft")).expect("removed");
     let refused = directory.cli(&restore).refused();
     assert!(refused.contains("the data store of node 1 is missing"), "{refused}");
-    // It is refused even if the directory says that a restore has begun.
-    directory.write_file("data/founding", "restore\n");
-    let refused = directory.cli(&restore).refused();
-    assert!(refused.contains("the backup's original cluster"), "{refused}");
     assert!(!directory.path("data/raft").exists());
 }
 

@@ -139,19 +139,6 @@ fn lost(node: &Directory) -> Vec<String> {
     changes.map(|change| change["action"].as_str().expect("text").to_owned()).collect()
 }
 
-/// The operator must know this: each of the two clusters accepts the passcodes that the other has
-/// already accepted.
-#[test]
-fn a_restore_names_the_nodes_of_the_old_cluster_that_still_run() {
-    let old = backup::node_to_back_up();
-    let file = backup::backup(&old);
-    let new = Directory::for_peers();
-    let passphrase = backup::passphrase(&new);
-    let said = new.cli(&["restore", &file, "--passphrase-file", &passphrase]).done();
-    let running = format!("are still running: node 1 at {}", old.directory().peers());
-    assert!(said.contains(&running), "{said}");
-}
-
 /// Calls `act` for `path` and everything below it.
 fn all_below(path: &Path, act: &mut impl FnMut(&Path)) {
     act(path);

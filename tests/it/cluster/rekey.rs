@@ -18,6 +18,7 @@ use watchword_keys::{Keyring, Owner};
 use watchword_node::config::Config;
 use watchword_radius::packet::Code;
 
+use super::backup::{passphrase, restore};
 use crate::cluster::faults::{by_role, login};
 use crate::harness::{
     DEADLINE, Directory, KEY, Nas, Node, Question, SECRET, code_of, may_look_again, with_alice,
@@ -298,7 +299,8 @@ fn a_replacement_that_was_interrupted_is_gone_on_with_whatever_happened_meanwhil
     // A node that joins during the replacement needs both keys, and so does a backup.
     let fourth = Directory::for_peers().join(&first, &first.token(&[]));
     assert_eq!(login(&fourth, 1), Code::AccessAccept);
-    let restored = restore_from(&fourth);
+    let file = fourth.directory().path("to-restore").display().to_string();
+    fourth.cli(&["backup", &file, "--passphrase-file", &passphrase(fourth.directory())]).done();
     // A node that was down continues the replacement when it is back, even if it was the one that
     // began it.
     let (first, third) = (first.kill().serve(), third.kill());
@@ -312,21 +314,25 @@ fn a_replacement_that_was_interrupted_is_gone_on_with_whatever_happened_meanwhil
         assert_eq!(keyring(node.directory()).ids(), [new]);
         assert_eq!(login(node, counter), Code::AccessAccept);
     }
+    // A single node that has recovered continues with the new key.
+    let directory = second.kill();
+    drop((first, third, fourth));
+    directory.cli(&["recover", "--yes", "--stopped-at", "now"]).done();
+    let alone = directory.serve();
+    assert_eq!(login(&alone, 16), Code::AccessAccept);
+    alone.cli(&["rekey", "--rotate"]).done();
+    wait_until_given_up(&[&alone]);
+    assert_ne!(keys_of(&alone), [Some(new)]);
+    drop(alone);
+    let restored = Directory::for_peers();
+    crate::harness::run(&mut restore(&restored, &file), "").done();
+    let restored = restored.serve();
     // In the cluster from the backup, the replacement is as unfinished as it was in the backup.
     assert_eq!(status(&restored)["rekey_unfinished"], true);
     restored.cli(&["rekey", "--rotate"]).done();
     wait_until_given_up(&[&restored]);
     assert_eq!(keys_of(&restored), [Some(new)]);
     assert_eq!(login(&restored, 13), Code::AccessAccept);
-    // A single node that has recovered continues with the new key.
-    let directory = second.kill();
-    drop((first, third, fourth));
-    directory.cli(&["recover", "--yes"]).done();
-    let alone = directory.serve();
-    assert_eq!(login(&alone, 6), Code::AccessAccept);
-    alone.cli(&["rekey", "--rotate"]).done();
-    wait_until_given_up(&[&alone]);
-    assert_ne!(keys_of(&alone), [Some(new)]);
 }
 
 #[test]
@@ -373,17 +379,6 @@ fn a_leader_that_dies_while_it_seals_anew_takes_nothing_along() {
         assert!(in_the_clear(node) == before, "every secret is what it was");
     }
     assert_eq!(login(&leader, 0), Code::AccessAccept);
-}
-
-/// Starts a new cluster from a backup of `node`.
-fn restore_from(node: &Node) -> Node {
-    let passphrase = node.directory().write_file("backup.passphrase", PASSPHRASE);
-    let file = node.directory().path("to-restore");
-    let words = [&file, &passphrase].map(|path| path.to_str().expect("UTF-8"));
-    node.cli(&["backup", words[0], "--passphrase-file", words[1]]).done();
-    let new = Directory::for_peers();
-    new.cli(&["restore", words[0], "--passphrase-file", words[1]]).done();
-    new.serve()
 }
 
 #[test]

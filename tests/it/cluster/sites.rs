@@ -109,16 +109,16 @@ fn a_deputy_that_is_alone_is_healthy_and_recover_says_what_it_leaves_behind() {
 #[test]
 #[ignore = "slow"]
 fn a_restore_speaks_of_a_lost_deputy_only_if_the_backup_has_one() {
-    let restore = |old: &Node| {
-        let (file, new) = (backup::backup(old), Directory::for_peers());
-        let passphrase = backup::passphrase(&new);
-        new.cli(&["restore", &file, "--passphrase-file", &passphrase]).done()
+    let restore = |old: Node| {
+        let (file, new) = (backup::backup(&old), Directory::for_peers());
+        let _lost = old.kill();
+        crate::harness::run(&mut backup::restore(&new, &file), "").done()
     };
-    let said = restore(&backup::node_to_back_up());
+    let said = restore(backup::node_to_back_up());
     assert!(!said.contains("deputy"), "{said}");
     let old = backup::node_to_back_up();
     make_deputy(&old, "1");
-    let said = restore(&old);
+    let said = restore(old);
     assert!(said.contains(LOST) && said.contains("site reclaim"), "{said}");
 }
 

@@ -240,14 +240,29 @@ fn what_a_clock_that_was_ahead_has_stamped_is_put_right_by_one_command() {
 fn a_machine_whose_clock_is_behind_the_backup_restores_nothing() {
     let node = backup::node_to_back_up();
     let file = backup::backup(&node);
+    let _lost = node.kill();
     let directory = Directory::for_peers();
     let passphrase = backup::passphrase(&directory);
-    let mut restore = directory.command(&["restore", &file, "--passphrase-file", &passphrase]);
+    let mut restore = directory.command(&[
+        "restore",
+        &file,
+        "--lost-nodes",
+        "all",
+        "--passphrase-file",
+        &passphrase,
+    ]);
     let refused = run(set_clock(&mut restore, "-1h"), "").refused();
     assert!(refused.contains("fix the clock"), "{refused}");
     assert!(!directory.path("data/raft").exists(), "nothing is half made");
-    let mut restore =
-        directory.command(&["restore", &file, "--passphrase-file", &passphrase, "--accept-clock"]);
+    let mut restore = directory.command(&[
+        "restore",
+        &file,
+        "--lost-nodes",
+        "all",
+        "--passphrase-file",
+        &passphrase,
+        "--accept-clock",
+    ]);
     run(set_clock(&mut restore, "-1h"), "").done();
     let node = later(directory, "-1h");
     assert_eq!(node.user("alice")["state"], "enabled");
@@ -260,10 +275,18 @@ fn a_backup_is_restored_without_the_records_that_have_expired_since() {
     node.cli(&["user", "add", "leaver"]).done();
     node.cli(&["user", "delete", "--erase", "leaver"]).done();
     let file = backup::backup(&node);
+    let _lost = node.kill();
     let directory = Directory::for_peers();
     let passphrase = backup::passphrase(&directory);
-    let mut restore =
-        directory.command(&["restore", &file, "--passphrase-file", &passphrase, "--accept-clock"]);
+    let mut restore = directory.command(&[
+        "restore",
+        &file,
+        "--lost-nodes",
+        "all",
+        "--passphrase-file",
+        &passphrase,
+        "--accept-clock",
+    ]);
     run(set_clock(&mut restore, "+410d"), "").done();
 
     let node = later(directory, "+410d");

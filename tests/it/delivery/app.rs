@@ -145,7 +145,7 @@ fn an_app_goes_on_in_a_cluster_that_was_restored() {
     let file = backup(&node);
     let _old = node.kill();
     let new = Directory::new().with_https(&certificates);
-    new.cli(&["restore", &file, "--passphrase-file", &passphrase(&new)]).done();
+    crate::harness::run(&mut crate::cluster::backup::restore(&new, &file), "").done();
     let new = new.serve();
     let mut nas = Nas::new(&new);
     let sent = nas.sealed(&Question::login("jo", PASSWORD));

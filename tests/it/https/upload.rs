@@ -170,7 +170,8 @@ fn the_certificate_outlasts_a_new_data_key_and_a_restore() {
 
     let file = node.directory().path("backup").display().to_string();
     node.cli(&["backup", &file, "--passphrase-file", &passphrase(node.directory())]).done();
+    let _lost = node.kill();
     let new = without_files(Directory::for_peers(), "");
-    new.cli(&["restore", &file, "--passphrase-file", &passphrase(&new)]).done();
+    crate::harness::run(&mut crate::cluster::backup::restore(&new, &file), "").done();
     wait_until_shown(&new.serve(), &trust, &digest);
 }

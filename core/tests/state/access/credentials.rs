@@ -13,7 +13,6 @@ use watchword_core::command::{
 };
 use watchword_core::login::attempt::{Asker, Verdict};
 use watchword_core::sealed::Sealed;
-use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, Refusal};
 
 use crate::common::*;

@@ -14,7 +14,6 @@ use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::id::ClientId;
 use watchword_core::login::attempt::Asker;
 use watchword_core::settings::Setting;
-use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, Refusal, State};
 
 use crate::common::*;

@@ -11,7 +11,6 @@ use watchword_core::login::access::gap::Cover;
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
 use watchword_core::login::challenge::open_challenge::Approval;
 use watchword_core::sealed::Sealed;
-use watchword_core::time::Timestamp;
 use watchword_core::user::name::UserName;
 use watchword_core::{Applied, Command, State};
 

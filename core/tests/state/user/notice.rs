@@ -5,10 +5,9 @@ use watchword_core::command::{
     Recover, ReplaceCodes, RevokeDevice,
 };
 use watchword_core::directory::Trust;
-use watchword_core::id::{ClusterId, UserId};
+use watchword_core::id::UserId;
 use watchword_core::limits::{NOTICES_MAX, USER_NOTICES_MAX};
 use watchword_core::sealed::Sealed;
-use watchword_core::time::Timestamp;
 use watchword_core::user::name::UserName;
 use watchword_core::user::notice::NoticeKind;
 use watchword_core::{Applied, Command, State};

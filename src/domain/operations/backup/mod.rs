@@ -1,7 +1,6 @@
 //! Backups: on request, and on a schedule.
 
 mod disclosure;
-mod folder;
 pub(crate) mod mirror;
 pub(crate) mod mirror_files;
 mod recovery_key;
@@ -13,7 +12,7 @@ use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api as api;
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
-use watchword_cluster::ReadError;
+use watchword_cluster::{LogTail, ReadError};
 use watchword_core::access::actor::Actor;
 use watchword_core::command::NoteDownload;
 use watchword_core::state::State;
@@ -88,15 +87,15 @@ fn is_on_host(caller: &Caller) -> bool {
 
 /// The file with a backup of `state`.
 async fn back_up(caller: &Caller, state: State, passphrase: Zeroizing<Vec<u8>>) -> Result<Vec<u8>> {
-    // At least the index of the last entry in the state: no entry of the state has a higher
-    // one.
-    let index = *caller.cluster.changes().borrow();
+    // A journal continues only a state whose index is exact. That is at least as new as `state`.
+    let exact = LogTail::of(&caller.cluster).look(|index, state| (index, state.clone()));
+    let (index, state) = exact.unwrap_or_else(|| (*caller.cluster.changes().borrow(), state));
     let authority = state.nodes().authority().ok_or(AdminError::NotFounded)?;
     let cluster = authority.cluster.to_string();
     let origin = Origin { cluster, created: rfc3339(clock::now()), index };
     let keys = caller.keys.clone();
     let writing = watchword_cluster::off_thread(move || {
-        let (keys, state) = (keys.export(state.data_keys())?, state.for_backup());
+        let (keys, state) = (keys.export(state.data_keys())?, state.into_saved());
         backup_file::write(origin, &passphrase, &keys, &state)
     });
     writing.await.map_err(|_| AdminError::UnexpectedResult)?.map_err(refused)

@@ -22,9 +22,9 @@ impl LogFolder {
         Self(backup.with_file_name(format!("watchword-logs-{cluster}")))
     }
 
-    /// The same for a node's scheduled backups. Nodes that share a disk must not wait for each other.
-    pub fn of_node(backup: &Path, cluster: &str, node: NodeId) -> Self {
-        let mut path = Self::beside(backup, cluster).0.into_os_string();
+    /// The same in a node's backup `folder`. Nodes that share a disk must not wait for each other.
+    pub fn in_folder(folder: &Path, cluster: &str, node: NodeId) -> Self {
+        let mut path = Self::beside(&folder.join("backup"), cluster).0.into_os_string();
         path.push(format!("-node{node}"));
         Self(path.into())
     }

@@ -7,6 +7,7 @@
 pub mod folder;
 pub mod reader;
 pub(crate) mod segment;
+mod spool;
 pub mod view;
 
 use std::io;
@@ -16,6 +17,7 @@ use watchword_keys::KeyError;
 
 pub use folder::LogFolder;
 pub use reader::{LogReport, SavedLogs};
+pub use spool::RecordSpool;
 pub use view::{LogEntries, LogFilter};
 
 /// Why logs cannot be saved or read.
@@ -48,6 +50,9 @@ pub enum LogError {
         /// The reason.
         reason: String,
     },
+    /// The records of a replay cannot be kept or read again.
+    #[error("cannot use the temporary file with the records of the journal")]
+    Spool(#[source] io::Error),
     /// A key cannot be used, or a file cannot be written.
     #[error(transparent)]
     Key(#[from] KeyError),

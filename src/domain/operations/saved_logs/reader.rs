@@ -13,13 +13,19 @@ use watchword_keys::{KeyError, Keyring, Owner};
 
 use super::folder::LogFolder;
 use super::segment::{Bounds, Content, LogKeys, is_thinned};
-use super::{LogError, failed};
+use super::{LogError, RecordSpool, failed};
 use watchword_backup::backup_file::Backup;
+use watchword_backup::{Inventory, Replayed};
+use watchword_core::history::saved::SavedEnd;
 
 /// The logs of one backup.
 pub struct SavedLogs {
     /// All folders of its cluster that are beside it. Any of them may supply a segment.
     folders: Vec<PathBuf>,
+    /// Where their records end.
+    saved_end: SavedEnd,
+    /// The later records, if a journal was replayed.
+    spool: Option<RecordSpool>,
     keys: LogKeys,
     /// The backup's state, with the erasures of all files that were read.
     pub state: State,
@@ -45,23 +51,46 @@ impl SavedLogs {
     /// When the folder of `file` cannot be listed, or the backup's keys do not open.
     pub fn find(file: &Path, backup: &Backup) -> Result<Option<Self>, LogError> {
         let file = std::path::absolute(file).map_err(failed("find", file))?;
-        let common = LogFolder::beside(&file, &backup.header.cluster);
-        let (common, parent) = (common.path().as_os_str(), file.with_file_name(""));
-        let mut folders = Vec::new();
-        for entry in fs::read_dir(&parent).map_err(failed("list", &parent))? {
-            let path = entry.map_err(failed("list", &parent))?.path();
-            let is_of_cluster =
-                path.as_os_str().as_encoded_bytes().starts_with(common.as_encoded_bytes());
-            if is_of_cluster && path.is_dir() {
-                folders.push(path);
-            }
+        let folders = log_folders(&[file.with_file_name("")], &backup.header.cluster)?;
+        if folders.is_empty() {
+            return Ok(None);
         }
-        folders.sort();
-        let authority = backup.state.nodes().authority().filter(|_| !folders.is_empty());
-        let Some(authority) = authority else { return Ok(None) };
-        let owner = Owner::AuthorityKey(authority.cluster);
-        let key = Keyring::open_with_exported(&backup.data_keys, owner, &authority.key)?;
-        Ok(Some(Self { folders, keys: LogKeys::derive(&key)?, state: backup.state.clone() }))
+        let state = backup.state.clone();
+        let keys = log_keys(&state, &backup.data_keys)?;
+        Ok(Some(Self { folders, saved_end: state.saved_end(), spool: None, keys, state }))
+    }
+
+    /// The logs of a state that was `replayed` from the backups in `inventory`. They take that state over.
+    /// `spool` has the records of the replay.
+    ///
+    /// # Errors
+    /// As [`SavedLogs::find`].
+    pub fn of_replay(
+        inventory: &Inventory,
+        replayed: &mut Replayed,
+        spool: RecordSpool,
+    ) -> Result<Self, LogError> {
+        let folders = log_folders(&inventory.folders, &inventory.cluster)?;
+        let mut state = std::mem::take(&mut replayed.state);
+        state.split_history(&replayed.saved_end);
+        let keys =
+            log_keys(&state, &Keyring::export_from(&replayed.data_keys, state.data_keys())?)?;
+        Ok(Self { folders, saved_end: replayed.saved_end, spool: Some(spool), keys, state })
+    }
+
+    /// Whether any folder with logs was found.
+    pub fn has_folders(&self) -> bool {
+        !self.folders.is_empty()
+    }
+
+    /// Takes the records that a restore has added to [`SavedLogs::state`].
+    ///
+    /// # Errors
+    /// When they cannot be kept.
+    pub fn add_new_records(&mut self) -> Result<(), LogError> {
+        let records = self.state.take_records();
+        self.state.split_history(&self.saved_end);
+        self.spool.as_mut().map_or(Ok(()), |spool| spool.add(records)).map_err(LogError::Spool)
     }
 
     /// Reads and proves all records.
@@ -90,34 +119,26 @@ impl SavedLogs {
         LogReport { intact: history.next() - report.first, ..report }
     }
 
-    /// The users of the backup whose erasure the files that were read know of, by name.
-    pub fn erased_users(&self) -> Vec<String> {
-        let people = self.state.history().erased().map(|(person, _)| person);
-        let users = people.filter(|person| self.state.user(*person).is_some());
-        users.map(|user| self.state.own_name(user).to_string()).collect()
-    }
-
-    /// Makes `restored` continue these logs from record `first` on, and returns the segments for its
-    /// archive. `keyring` is that of the new cluster.
+    /// The segments for the archive of a restored node, without the records that were erased. `keyring` is
+    /// that of the node, whose cluster may have a new CA.
     ///
     /// # Errors
-    /// When the key of the new cluster's CA does not open.
-    pub fn restore(
+    /// When the key of that CA does not open.
+    pub fn into_segments(
         mut self,
-        first: u64,
-        restored: &mut State,
         keyring: &Keyring,
     ) -> Result<impl Iterator<Item = io::Result<SavedSegment>> + Send + use<>, KeyError> {
-        restored.keep_history_from(first);
-        let erasures = erasures(restored, &LogKeys::of(restored, keyring)?)?;
-        Ok(Bounds::all(restored.history()).into_iter().map(move |bounds| {
+        let erasures = erasures(&self.state, &LogKeys::of(&self.state, keyring)?)?;
+        Ok(Bounds::all(self.state.history()).into_iter().map(move |bounds| {
             let mut segment = self.read(bounds).map_err(io::Error::other)?;
             let mut at = bounds.start;
             for record in &mut segment.records {
-                if let Some(resealed) = erasures.resealed(at, record) {
-                    *record = resealed;
+                let next = Mark { number: at.number + 1, digest: at.digest.after(record) };
+                let tombstone = erasures.resealed(at, record);
+                if let Some(tombstone) = tombstone.or_else(|| erasures.tombstone(at, record)) {
+                    *record = tombstone;
                 }
-                at = Mark { number: at.number + 1, digest: at.digest.after(record) };
+                at = next;
             }
             Ok(segment)
         }))
@@ -125,6 +146,11 @@ impl SavedLogs {
 
     /// Reads a segment from the first folder that has it intact.
     fn read(&mut self, bounds: Bounds) -> Result<SavedSegment, LogError> {
+        let first = bounds.start.number;
+        if let Some(spool) = self.spool.as_mut().filter(|spool| spool.has(first)) {
+            let records = spool.read(first, bounds.end.number).map_err(LogError::Spool)?;
+            return Ok(SavedSegment { first, records });
+        }
         let files: Vec<_> = self.folders.iter().map(|it| it.join(bounds.file_name())).collect();
         let mut failure = None;
         for file in &files {
@@ -134,7 +160,9 @@ impl SavedLogs {
                 Err(error) => failure = failure.or(Some(error)),
             }
         }
-        Err(failure.unwrap_or_else(|| LogError::Missing(files.into_iter().take(1).collect())))
+        Err(failure.unwrap_or_else(|| {
+            LogError::Missing(files.into_iter().next().unwrap_or(bounds.file_name().into()))
+        }))
     }
 
     fn read_file(&mut self, file: &Path, bounds: Bounds) -> Result<SavedSegment, LogError> {
@@ -156,6 +184,29 @@ impl SavedLogs {
         proof.finish(end, &|_| false).ok_or_else(|| LogError::Unproved(file.to_owned()))?;
         Ok(SavedSegment { first: start.number, records })
     }
+}
+
+/// The folders with logs of `cluster` in these `parents`.
+fn log_folders(parents: &[PathBuf], cluster: &str) -> Result<Vec<PathBuf>, LogError> {
+    let mut folders = Vec::new();
+    for parent in parents {
+        let common = LogFolder::beside(&parent.join("backup"), cluster);
+        let common = common.path().as_os_str().as_encoded_bytes();
+        for entry in fs::read_dir(parent).map_err(failed("list", parent))? {
+            let path = entry.map_err(failed("list", parent))?.path();
+            if path.as_os_str().as_encoded_bytes().starts_with(common) && path.is_dir() {
+                folders.push(path);
+            }
+        }
+    }
+    folders.sort();
+    Ok(folders)
+}
+
+fn log_keys(state: &State, data_keys: &[u8]) -> Result<LogKeys, KeyError> {
+    let authority = state.nodes().authority().ok_or(KeyError::DoesNotOpen)?;
+    let owner = Owner::AuthorityKey(authority.cluster);
+    LogKeys::derive(&Keyring::open_with_exported(data_keys, owner, &authority.key)?)
 }
 
 fn erasures(state: &State, keys: &LogKeys) -> Result<Erasures, KeyError> {

@@ -4,9 +4,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
-use watchword_admin::backup::writer::write_backups;
+use watchword_admin::backup::writer::{Prover, WriterSetup};
 use watchword_api::{self as api, AlertKind, BackupScheduleSpec};
-use watchword_backup::backup_file;
+use watchword_backup::{Folder, backup_file};
 
 use super::{assert_mistake, assert_says, follow, owner, send, value};
 use crate::harness::{Outcome as _, Scene, flow, flow_of_three, minutes};
@@ -16,10 +16,14 @@ const PASSPHRASE: &str = "correct horse";
 /// Has this node follow the schedule, as `watchword serve` does.
 pub(super) async fn write_into(at: &Scene, folder: &Path) {
     let folder = folder.to_owned();
-    at.run(async move |node| {
-        drop(tokio::spawn(write_backups((*node.admin).clone(), folder, None)))
-    })
-    .await;
+    let setup = WriterSetup {
+        folder: Folder::at(folder),
+        base_hook: None,
+        journal_hook: None,
+        prover: Prover::InProcess,
+        data_dir: None,
+    };
+    at.run(async move |node| drop(tokio::spawn(node.admin.write_backups(setup)))).await;
 }
 
 /// Lets the nodes write what is due.

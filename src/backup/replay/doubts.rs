@@ -1,0 +1,102 @@
+//! Compares the end of a replay with what the other files claim.
+
+use std::path::Path;
+
+use watchword_base::clock::rfc3339;
+
+use super::Replayed;
+use crate::backup_file::BackupError;
+use crate::inventory::OpenJournal;
+use crate::journal::{JournalError, Position};
+use crate::{Backups, FoundBase, RestoreError};
+
+/// Adds the doubts about `replayed`. `skipped` are the later bases that did not open.
+pub(super) fn add(
+    backups: &Backups,
+    skipped: &[(&FoundBase, RestoreError)],
+    replayed: &mut Replayed,
+) {
+    let reached = Position::of(replayed.index, &replayed.state);
+    for (base, error) in skipped {
+        let is_covered = base
+            .header
+            .epoch
+            .is_some_and(|epoch| (epoch, base.header.index) <= (reached.epoch, reached.index));
+        if is_covered {
+            replayed.notes.push(error.to_string());
+            continue;
+        }
+        if matches!(error, RestoreError::Base { error: BackupError::Passphrase, .. }) {
+            replayed.locked.get_or_insert_with(|| base.path.clone());
+        }
+        replayed.doubts.push(error.to_string());
+    }
+    for file in &backups.unusable {
+        let problem = format!("{}: {}", file.path.display(), file.error);
+        let is_locked = matches!(file.error, JournalError::OtherKey);
+        if file.created.seconds() >= replayed.complete_until.seconds() {
+            replayed.doubts.push(problem);
+            if is_locked {
+                replayed.locked.get_or_insert_with(|| file.path.clone());
+            }
+        } else if !is_locked {
+            replayed.notes.push(problem);
+        }
+    }
+    replayed.doubts.extend(unreached(&backups.journals, reached));
+    replayed.doubts.extend(fork(&backups.journals, reached.epoch));
+    // Several folders may have copies of one file.
+    replayed.notes.dedup();
+}
+
+/// A journal that has more than the replay could use.
+fn unreached(journals: &[OpenJournal], reached: Position) -> Option<String> {
+    let is_later = |journal: &&OpenJournal| {
+        let end = journal.span.end.position;
+        end.is_after(&reached) || (end.epoch < reached.epoch && end.time > reached.time)
+    };
+    if let Some(later) = journals.iter().filter(is_later).max_by_key(|it| it.span.end.position.time)
+    {
+        return Some(format!(
+            "{} has changes up to {}, but does not continue the restored files",
+            later.file.path.display(),
+            rfc3339(later.span.end.position.time)
+        ));
+    }
+    journals.iter().find_map(|journal| {
+        let offset = journal.span.damaged_at?;
+        if reached.is_after(&journal.span.end.position) {
+            return None;
+        }
+        Some(format!("{}: {}", journal.file.path.display(), JournalError::Damaged(offset)))
+    })
+}
+
+/// A node never writes an entry twice, unless it was reverted or cloned.
+fn fork(journals: &[OpenJournal], epoch: u64) -> Option<String> {
+    let mut with_entries: Vec<_> = journals
+        .iter()
+        .filter(|it| it.span.start.position.epoch == epoch)
+        .filter(|it| it.span.start.position.index < it.span.end.position.index)
+        .collect();
+    with_entries.sort_by_key(|it| {
+        (it.file.header.node, it.span.start.position.index, it.span.end.position.index)
+    });
+    with_entries.array_windows().find_map(|[one, next]| {
+        let is_copy = one.file.header == next.file.header;
+        let overlaps = one.file.header.node == next.file.header.node
+            && next.span.start.position.index < one.span.end.position.index;
+        if is_copy || !overlaps {
+            return None;
+        }
+        Some(describe_fork(&one.file.path, &next.file.path))
+    })
+}
+
+fn describe_fork(one: &Path, other: &Path) -> String {
+    format!(
+        "{} and {} continue the same state differently, because their node was reverted or cloned",
+        one.display(),
+        other.display()
+    )
+}
