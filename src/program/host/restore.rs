@@ -222,7 +222,7 @@ fn describe_identity(restored: &Restored, kind: RestoredIdentity, config: &Confi
         return lines;
     }
     lines.push(
-        "The cluster has a new ID, so it cannot stop old nodes; make sure that none starts again."
+        "The cluster has a new ID, so it cannot stop old nodes; make sure that none starts again. Backups of the old ID never expire, so delete them when you no longer need them."
             .to_owned(),
     );
     if config.node.cluster.is_some() {

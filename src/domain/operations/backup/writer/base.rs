@@ -13,6 +13,7 @@ use watchword_cluster::LogTail;
 use watchword_core::State;
 use watchword_core::command::NoteBackup;
 use watchword_core::node::NodeId;
+use watchword_core::time::Timestamp;
 use watchword_keys::Owner;
 use zeroize::Zeroizing;
 
@@ -30,8 +31,8 @@ const RECOVERY: Duration = Duration::from_secs(10);
 const RETRY: Duration = Duration::from_secs(10 * 60);
 /// Pause between two rounds of pruning without a new base.
 const PRUNING_PAUSE: Duration = Duration::from_secs(30);
-/// How long a base waits for the logs, in milliseconds.
-const LOG_WAIT_MS: u64 = 30 * 60 * 1000;
+/// How long a base waits for the logs.
+const LOG_WAIT: Duration = Duration::from_secs(30 * 60);
 /// How long a proof waits until the journal has reached its base.
 const JOURNAL_WAIT: Duration = Duration::from_secs(30);
 /// A replay of so many entries takes about a minute.
@@ -70,6 +71,7 @@ struct Bases<'a> {
     /// The opening of the journal at which `latest` was read from the folder.
     listed_at: Option<u64>,
     failed: Option<FailedTry>,
+    lacks_logs_since: Option<Instant>,
     pruned: Instant,
 }
 
@@ -80,6 +82,7 @@ pub(super) async fn write_when_due(writer: &Writer) {
         latest: None,
         listed_at: None,
         failed: None,
+        lacks_logs_since: None,
         pruned: tokio::time::Instant::now(),
     };
     loop {
@@ -106,7 +109,7 @@ impl Bases<'_> {
             self.set_latest(latest);
             self.listed_at = Some(coverage.opening);
         }
-        if self.is_due(coverage) && !waits_for_logs(caller) {
+        if self.is_due(coverage) && !self.waits_for_logs() {
             return self.write_and_report().await;
         }
         if self.pruned.elapsed() >= PRUNING_PAUSE {
@@ -142,6 +145,16 @@ impl Bases<'_> {
         })
     }
 
+    /// A node that got a snapshot first fetches the logs. But a gap that no node can fill must not stop the
+    /// backups.
+    fn waits_for_logs(&mut self) -> bool {
+        if self.writer.caller.cluster.missing_history() == 0 {
+            self.lacks_logs_since = None;
+            return false;
+        }
+        self.lacks_logs_since.get_or_insert_with(tokio::time::Instant::now).elapsed() < LOG_WAIT
+    }
+
     fn circumstances(&self) -> (Option<u64>, Option<u64>) {
         let cluster = &self.writer.caller.cluster;
         (cluster.look(|state| state.backup_schedule().map(|it| it.revision)), self.listed_at)
@@ -167,14 +180,16 @@ impl Bases<'_> {
                 tracing::info!(file = %path.display(), bytes = base.bytes, "backup written");
                 let previous = self.latest.clone();
                 self.set_latest(Some(base.written.clone()));
-                let proved = self.prove_and_prune(&base, previous, key).await;
-                if proved.is_ok() {
-                    note.file = Some((path.display().to_string().into(), base.bytes));
+                note.file = Some((path.display().to_string().into(), base.bytes));
+                // Only a proved base replaces earlier ones.
+                let mut kept = self.prove(&base, previous, key).await;
+                if kept.is_ok() {
                     note.is_proved = has_proofs;
+                    kept = self.prune(base.written.name.created).await;
                 }
-                let copied =
-                    run_hook(self.writer, self.writer.setup.base_hook.as_ref(), &path).await;
-                proved.err().or(base.log_failure).or(copied.err())
+                let hook = self.writer.setup.base_hook.as_ref();
+                let copied = run_hook(self.writer, hook, &path).await;
+                kept.err().or(base.log_failure).or(copied.err())
             }
             Err(error) => Some(chain(&error)),
         };
@@ -219,8 +234,7 @@ impl Bases<'_> {
         writing.await
     }
 
-    /// Only a proved base replaces earlier ones.
-    async fn prove_and_prune(
+    async fn prove(
         &self,
         base: &NewBase,
         previous: Option<WrittenBase>,
@@ -242,12 +256,15 @@ impl Bases<'_> {
         let bytes = base.bytes;
         let proving = self.thread.run(move |_| Ok::<_, WriteError>(prover.prove(&proof, bytes)));
         let proved = proving.await.unwrap_or_else(|error| Err(chain(&error)));
-        proved.map_err(|reason| format!("a test restore has not proved the file: {reason}"))?;
+        proved.map_err(|reason| format!("a test restore has not proved the file: {reason}"))
+    }
+
+    /// Deletes what has expired, now that the base of the time `proved` is proved.
+    async fn prune(&self, proved: Timestamp) -> Result<(), String> {
         let Some(pruning) = self.pruning() else { return Ok(()) };
-        let created = base.written.name.created;
         let former = self.writer.setup.data_dir.as_ref().map(|dir| dir.join(FORMER_FOLDER));
         let pruned = self.thread.run(move |folder| {
-            pruning.run(folder, created)?;
+            pruning.run(folder, proved)?;
             match former {
                 Some(former) if former.is_dir() && former != folder.path() => {
                     pruning.run_on_former(&Folder::at(former))
@@ -314,13 +331,6 @@ async fn exact_state(caller: &Caller) -> Result<(u64, State), AdminError> {
     let exact = LogTail::of(&caller.cluster).look(|index, state| (index, state.clone()));
     caller.cluster.catch_up().await?;
     exact.ok_or(AdminError::UnexpectedResult)
-}
-
-/// A new node first fetches the logs. But a gap that no node can fill must not stop the backups.
-fn waits_for_logs(caller: &Caller) -> bool {
-    let due = caller.cluster.look(|state| state.backup_due(caller.node()));
-    due.is_some_and(|due| clock::now().0.abs_diff(due.0) < LOG_WAIT_MS)
-        && caller.cluster.missing_history() > 0
 }
 
 /// Blocks.

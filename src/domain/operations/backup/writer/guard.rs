@@ -72,8 +72,11 @@ pub(super) async fn watch_for_restores(writer: &Writer) {
             && let Some((name, last)) = spans.last()
             && last.end.position.epoch > epoch
         {
-            tracing::error!(file = %name, "the cluster was restored without this node");
-            return LogTail::of(&caller.cluster).note_epoch(last.end.position.epoch);
+            LogTail::of(&caller.cluster).note_epoch(last.end.position.epoch);
+            // A node that has just joined has a later epoch than its state.
+            if caller.cluster.is_left_behind() {
+                return tracing::error!(file = %name, "the cluster was restored without this node");
+            }
         }
         sleep(LOOK).await;
     }
