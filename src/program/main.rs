@@ -262,7 +262,7 @@ fn run(command: Command) -> Done {
         Command::Init(args) => host::init::run(&args),
         Command::OwnerLink(args) => host::owner_link::run(&args),
         Command::Setup(args) => administration::setup::list(&args),
-        Command::Serve(args) => host::ownership::keeping(&args.node, || host::serve::serve(&args)),
+        Command::Serve(args) => host::ownership::serving(&args.node, || host::serve::serve(&args)),
         Command::Check(args) => host::check::run(&args),
         Command::Status(args) => cluster::status::run(&args),
         Command::Join(args) => host::join::run(&args),

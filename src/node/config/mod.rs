@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::net::{Ipv6Addr, SocketAddr};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -295,7 +296,9 @@ impl Config {
             return folder.clone();
         }
         let packaged = Path::new(PACKAGED_BACKUPS);
-        if self.data_dir.starts_with(PACKAGED_DATA) && packaged.is_dir() {
+        let is_packaged = self.data_dir.starts_with(PACKAGED_DATA)
+            || have_same_service_account(&self.data_dir, packaged);
+        if is_packaged && packaged.is_dir() {
             return packaged.to_owned();
         }
         let inside = self.data_dir.join("backups");
@@ -419,6 +422,12 @@ impl Config {
     pub fn admin_socket(&self) -> PathBuf {
         self.data_dir.join("admin.sock")
     }
+}
+
+/// Whether both belong to the same user other than root. A packaged node's data directory may be anywhere.
+fn have_same_service_account(one: &Path, other: &Path) -> bool {
+    let (Ok(one), Ok(other)) = (one.metadata(), other.metadata()) else { return false };
+    one.uid() != 0 && one.uid() == other.uid()
 }
 
 #[cfg(test)]

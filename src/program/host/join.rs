@@ -13,7 +13,7 @@ use watchword_node::setup_stage::StageError;
 use watchword_node::{Mode, logging};
 
 use crate::host::naming::NamingArgs;
-use crate::host::ownership::{keeping, making};
+use crate::host::ownership::{making, serving};
 use crate::host::{init, node_runtime, serve, service};
 
 #[derive(Args)]
@@ -92,7 +92,7 @@ pub(crate) fn run(args: &JoinArgs) -> Done {
         service::start()?;
         return print_line("joined the cluster; the node is running");
     }
-    keeping(&args.node, || serve::run(&config, &args.node.config, Mode::Member, false))
+    serving(&args.node, || serve::run(&config, &args.node.config, Mode::Member, false))
 }
 
 /// `token create` prints a blank line and the token's expiry after it.

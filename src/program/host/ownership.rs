@@ -8,6 +8,7 @@ use std::{fs, io};
 use rustix::fs::{Access, access};
 use rustix::io::Errno;
 use rustix::process::geteuid;
+use watchword_cli::terminal::output::print_note;
 use watchword_cli::{Failure, NodeArgs};
 use watchword_keys::config::KeySource;
 use watchword_node::config::Config;
@@ -19,11 +20,20 @@ pub(crate) fn making<T>(
     work: impl FnOnce() -> Result<T, Failure>,
 ) -> Result<T, Failure> {
     sealing(node, || {
-        let data_dir = Config::read(&node.config)?.data_dir;
-        prepare(&data_dir)?;
+        let config = Config::read(&node.config)?;
+        let data_dir = &config.data_dir;
+        prepare(data_dir)?;
         // A node that waits for its peers has created the directory.
-        let _lock = data_dir.is_dir().then(|| setup_stage::lock(&data_dir)).transpose()?;
-        work()
+        let _lock = data_dir.is_dir().then(|| setup_stage::lock(data_dir)).transpose()?;
+        let made = work()?;
+        if let Err(error) = prepare_backup_folder(&config) {
+            let folder = config.backup_folder();
+            print_note(&format!(
+                "watchword: warning: cannot prepare {} for the node's service account: {error}",
+                folder.display()
+            ));
+        }
+        Ok(made)
     })
 }
 
@@ -60,6 +70,68 @@ fn prepare(data_dir: &Path) -> io::Result<()> {
     give(&topmost, owner)
 }
 
+/// Creates the backup folder for the node's user, who may have no right to. A folder that has other
+/// files keeps its owner, because it may be one like /var/backups.
+fn prepare_backup_folder(config: &Config) -> io::Result<()> {
+    let Some(owner) = owner(&config.data_dir) else { return Ok(()) };
+    if !geteuid().is_root() || config.key_source().is_none() {
+        return Ok(());
+    }
+    let folder = config.backup_folder();
+    match fs::DirBuilder::new().mode(0o700).create(&folder) {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+        created => created?,
+    }
+    give_backups(&folder, owner)
+}
+
+/// Gives away the files that a node has written in `folder`, and the folder if it has no others.
+fn give_backups(folder: &Path, owner: (u32, u32)) -> io::Result<()> {
+    let entries = match fs::read_dir(folder) {
+        Ok(entries) => entries,
+        // Root has written nothing there. A share may refuse it.
+        Err(error)
+            if matches!(
+                error.kind(),
+                io::ErrorKind::NotFound | io::ErrorKind::PermissionDenied
+            ) =>
+        {
+            return Ok(());
+        }
+        Err(error) => return Err(error),
+    };
+    let mut has_other_files = false;
+    for entry in entries {
+        let entry = entry?;
+        let name = entry.file_name();
+        if name.as_encoded_bytes().starts_with(b"watchword-") {
+            give(&entry.path(), owner)?;
+        } else if name != "lost+found" {
+            has_other_files = true;
+        }
+    }
+    if !has_other_files && fs::symlink_metadata(folder)?.uid() == 0 {
+        lchown(folder, Some(owner.0), Some(owner.1))?;
+    }
+    Ok(())
+}
+
+/// Runs a node. Works like [`keeping`], but the node's user also gets the backups.
+pub(crate) fn serving<T>(
+    node: &NodeArgs,
+    work: impl FnOnce() -> Result<T, Failure>,
+) -> Result<T, Failure> {
+    let done = keeping(node, work);
+    let Ok(config) = Config::read(&node.config) else { return done };
+    let Some(owner) = owner(&config.data_dir) else { return done };
+    if !geteuid().is_root() {
+        return done;
+    }
+    let folder = config.backup_folder();
+    let given = give_backups(&folder, owner).map_err(|error| not_given(&folder, &error));
+    done.and_then(|value| given.map(|()| value))
+}
+
 /// Runs `work` on a node's data directory. If root runs it for a node with another user, that user
 /// gets the files, and also the key file if `work` creates it. Other users are refused first if
 /// they could not use the existing files.
@@ -81,14 +153,10 @@ pub(crate) fn keeping<T>(
     let new_key_file = key_file.filter(|path| !path.exists());
     let made = topmost_missing(data_dir).to_owned();
     let done = work();
-    let handed = [Some(made), new_key_file].into_iter().flatten().try_for_each(|path| {
-        give(&path, owner).map_err(|error| {
-            let path = path.display();
-            Failure::new(format!(
-                "cannot change the owner of {path} to the node's service account: {error}"
-            ))
-        })
-    });
+    let handed = [Some(made), new_key_file]
+        .into_iter()
+        .flatten()
+        .try_for_each(|path| give(&path, owner).map_err(|error| not_given(&path, &error)));
     done.and_then(|value| handed.map(|()| value))
 }
 
@@ -142,6 +210,13 @@ fn first_out_of_reach(path: &Path) -> Option<PathBuf> {
 fn is_out_of_reach(path: &Path, needed: Access) -> bool {
     let is_foreign = |found: fs::Metadata| found.uid() != geteuid().as_raw();
     fs::symlink_metadata(path).is_ok_and(is_foreign) && access(path, needed) == Err(Errno::ACCESS)
+}
+
+fn not_given(path: &Path, error: &io::Error) -> Failure {
+    let path = path.display();
+    Failure::new(format!(
+        "cannot change the owner of {path} to the node's service account: {error}"
+    ))
 }
 
 fn not_ours(path: &Path, data_dir: &Path) -> Failure {
@@ -214,6 +289,23 @@ mod tests {
         let run = keeping(&node, || Ok(fs::write(dir.join("var/lib/data/admin.sock"), "")?));
         run.expect("done");
         assert_eq!(owners(dir, ["var/lib/data/admin.sock"]), [USER]);
+    }
+
+    #[test]
+    fn the_nodes_user_gets_the_backups_but_no_other_files() {
+        let Some((dir, node)) = place() else { return };
+        let dir = dir.path();
+        let file = fs::read_to_string(&node.config).expect("read");
+        fs::write(&node.config, format!("backup_dir = 'vault'\n{file}")).expect("written");
+        making(&node, || Ok(())).expect("done");
+        assert_eq!(owners(dir, ["vault"]), [USER]);
+
+        lchown(dir.join("vault"), Some(0), Some(0)).expect("taken back");
+        fs::write(dir.join("vault/shadow.bak"), "").expect("written");
+        serving(&node, || Ok(fs::write(dir.join("vault/watchword-backup-folder"), "")?))
+            .expect("done");
+        let names = ["vault/watchword-backup-folder", "vault/shadow.bak", "vault"];
+        assert_eq!(owners(dir, names), [USER, 0, 0]);
     }
 
     #[test]
