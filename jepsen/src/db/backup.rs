@@ -10,12 +10,15 @@ use serde_json::Value;
 
 use super::node::write_private;
 use super::{Db, FORM_TIMEOUT};
+use crate::client::admin::Admin;
 use crate::lab::{self, Process};
 use crate::wait;
 
 const RECOVERY_KEY: &str = "the-recovery-key-of-the-laboratory";
 /// Part of the line with which `restore` reports its success.
 const RESTORED: &str = "restored up to";
+/// Part of the message of a node that a restore has left behind.
+const LEFT_BEHIND: &str = "empty its data directory";
 /// How long a restore may take: a debug build replays a journal slowly.
 const RESTORE_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long an old node may run after it has returned. The cluster calls it every five seconds.
@@ -57,12 +60,12 @@ impl Db {
         self.dir.join("recovery.key").display().to_string()
     }
 
-    /// Waits until every node has written a base.
+    /// Waits until every node has written a base with the current recovery key.
     pub(crate) fn wait_for_backups(&self) -> Result<()> {
         wait::until(FORM_TIMEOUT, || {
             let shown = self.admin(0)?.json(&["backup-schedule", "show"])?;
             let nodes = shown.get("nodes").and_then(Value::as_array).context("no nodes")?;
-            let written = nodes.iter().filter(|node| node["written"].is_string()).count();
+            let written = nodes.iter().filter(|node| node["is_due"] == false).count();
             ensure!(written == self.size(), "not every node has written a backup: {shown}");
             Ok(())
         })
@@ -101,8 +104,8 @@ impl Db {
     }
 
     /// Starts a rehearsal on `host` with the configuration file of the first node, and waits until
-    /// it has restored. Dropping the result ends it.
-    pub(crate) fn rehearse(&self, host: usize, folder: &Path) -> Result<Process> {
+    /// it serves. Dropping the process ends it.
+    pub(crate) fn rehearse(&self, host: usize, folder: &Path) -> Result<(Process, Admin)> {
         let mut restore = self.restore_command(host, folder, self.node(0)?.config())?;
         restore.arg("--rehearse");
         let output = self.dir.join("rehearsal.log");
@@ -114,7 +117,13 @@ impl Db {
             anyhow::Ok(said)
         })?;
         ensure!(said.contains(RESTORED), "the rehearsal failed: {said}");
-        Ok(rehearsal)
+        let config = said.split_whitespace().skip_while(|word| *word != "--config").nth(1);
+        let admin = Admin::new(&self.program, Path::new(config.context("it names no file")?));
+        wait::until(FORM_TIMEOUT, || {
+            let error = admin.run(&["status", "--ready"])?.error();
+            error.map_or(Ok(()), |error| bail!("the rehearsal does not serve: {error}"))
+        })?;
+        Ok((rehearsal, admin))
     }
 
     fn restore_command(&self, host: usize, folder: &Path, config: &Path) -> Result<Command> {
@@ -139,9 +148,6 @@ impl Db {
         Ok(())
     }
 }
-
-/// Part of the message of a node that a restore has left behind.
-const LEFT_BEHIND: &str = "empty its data directory";
 
 /// Copies a directory as an administrator does. `to` must not exist.
 pub(crate) fn copy(from: &Path, to: &Path) -> Result<()> {

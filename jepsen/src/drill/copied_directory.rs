@@ -15,7 +15,7 @@ use crate::db::backup::copy;
 use crate::nemesis::System;
 use crate::wait;
 
-const REVIEW_ALERT: &str = "restore_review";
+const REVIEW_ALERT: &str = "restore_needs_review";
 
 pub(super) fn perform(setting: &Setting<'_>, findings: &mut Vec<Finding>) -> Result<()> {
     let stage = &setting.stage;

@@ -46,7 +46,11 @@ pub(super) fn perform(setting: &Setting<'_>, findings: &mut Vec<Finding>) -> Res
     let control = db.control().to_string();
     lab::run(lab.command(spare, "ip")?.args(["route", "add", "default", "via", &control]))?;
     let before = packets_from(setting, spare);
-    let mut rehearsal = db.rehearse(spare, &db.backup_folder(0)?)?;
+    let (mut rehearsal, copy) = db.rehearse(spare, &db.backup_folder(0)?)?;
+    // An operator tries these, too. Whatever they answer, they must reach nobody.
+    for command in [&["alert", "test"][..], &["sync", "run", "people"]] {
+        copy.run(command)?;
+    }
     let ended = rehearsal.wait(setting.duration)?;
     ensure!(ended.is_none(), "the rehearsal ended by itself: {ended:?}");
     rehearsal.terminate(CALL_TIMEOUT)?.context("the rehearsal does not stop")?;
