@@ -2,11 +2,13 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use tempfile::TempDir;
 use watchword_admin::backup::writer::{Prover, WriterSetup};
 use watchword_api::{self as api, AlertKind, BackupScheduleSpec};
-use watchword_backup::{Folder, backup_file};
+use watchword_backup::{Folder, SimulatedShare, backup_file};
 
 use super::{assert_mistake, assert_says, follow, owner, send, value};
 use crate::harness::{Outcome as _, Scene, flow, flow_of_three, minutes};
@@ -15,9 +17,12 @@ const PASSPHRASE: &str = "correct horse";
 
 /// Has this node follow the schedule, as `watchword serve` does.
 pub(super) async fn write_into(at: &Scene, folder: &Path) {
-    let folder = folder.to_owned();
+    write_to(at, Folder::at(folder.to_owned())).await;
+}
+
+async fn write_to(at: &Scene, folder: Folder) {
     let setup = WriterSetup {
-        folder: Folder::at(folder),
+        folder,
         base_hook: None,
         journal_hook: None,
         prover: Prover::InProcess,
@@ -36,11 +41,11 @@ fn hourly(keep: u32, passphrase: Option<&str>) -> api::ScheduleBackups {
     api::ScheduleBackups { body: BackupScheduleSpec { every_hours: 1, keep, passphrase } }
 }
 
+/// The bases in `folder`.
 fn files(folder: &Path) -> Vec<PathBuf> {
     let all = fs::read_dir(folder).expect("the folder");
     let mut all: Vec<_> = all.map(|entry| entry.expect("an entry").path()).collect();
-    // The logs have a folder there.
-    all.retain(|path| path.is_file());
+    all.retain(|path| path.extension().is_some_and(|extension| extension == "backup"));
     all.sort();
     all
 }
@@ -64,6 +69,8 @@ async fn gauge(at: &Scene, name: &str) -> Option<u64> {
 fn an_owner_schedules_backups_and_downloads_one() {
     flow(async |at| {
         let (mut tab, folder) = (owner(&at).await, TempDir::new().done());
+        at.perform(hourly(1, None)).await.done();
+        at.perform(api::StopBackups {}).await.done();
         write_into(&at, folder.path()).await;
         tab.open("/backups").await;
         assert_says(&tab, "No backups are scheduled");
@@ -230,6 +237,28 @@ fn a_backup_that_fails_or_is_overdue_is_an_alert_at_every_node() {
 }
 
 #[test]
+fn hung_or_full_folder_is_an_alert_within_two_minutes() {
+    flow(async |at| {
+        let folder = TempDir::new().done();
+        let share = Arc::new(SimulatedShare::default());
+        at.perform(hourly(2, Some(PASSPHRASE))).await.done();
+        write_to(&at, Folder::simulated(folder.path().to_owned(), share.clone())).await;
+        moment(&at).await;
+        for (name, fault) in [("ann", &share.is_stalled), ("bob", &share.is_full)] {
+            fault.store(true, Ordering::Relaxed);
+            at.user(name).await;
+            at.wait(minutes(3) / 2).await;
+            let raised = alerts(&at).await;
+            assert!(raised.iter().any(|text| text.contains("lacks recent changes")), "{raised:?}");
+            assert!(gauge(&at, "loss_seconds").await.is_some_and(|loss| loss >= 85));
+            fault.store(false, Ordering::Relaxed);
+            at.wait(minutes(1) / 3).await;
+            assert_eq!((alerts(&at).await, gauge(&at, "loss_seconds").await), (vec![], Some(1)));
+        }
+    });
+}
+
+#[test]
 fn each_download_and_each_backup_on_the_host_is_in_the_audit_log() {
     flow(async |at| {
         let mut tab = owner(&at).await;
@@ -265,12 +294,15 @@ fn the_backups_and_logs_of_a_removed_node_are_rotated() {
         moment(&at).await;
         at.node(2).kill().await;
         at.perform(api::RemoveMember { id: 3 }).await.done();
-        for (keep, left) in [(4, 2), (2, 0)] {
-            at.perform(hourly(keep, None)).await.done();
+        let left = of_node(3);
+        at.perform(hourly(2, None)).await.done();
+        moment(&at).await;
+        assert!(left >= 3 && of_node(3) == left, "its base, journal and logs have not expired");
+        for _ in 0..3 {
+            at.pass(minutes(60)).await;
             moment(&at).await;
-            assert_eq!(of_node(3), left, "its backup and its folder of logs");
         }
-        assert_eq!(of_node(1), 3);
+        assert_eq!((of_node(3), files(folder.path()).len()), (0, 2));
     });
 }
 
