@@ -136,6 +136,8 @@ write_entries() {
     echo "$users users and $((written - base)) later entries; the running node took $(($(peak_kilobytes 1) / 1000)) MB"
     crash 1
     cp -a "$dir/1/data-backups" "$dir/folder"
+    # A restore waits some seconds to see whether a journal that has just changed still grows.
+    find "$dir/folder" -type f -exec touch --date '1 minute ago' {} +
 }
 
 # Creates node 2, and prints the kilobytes of the command's peak.
