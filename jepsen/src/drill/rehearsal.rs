@@ -74,6 +74,7 @@ fn add_services(setting: &Setting<'_>) -> Result<Vec<Service>> {
         "settings set syslog.transport tcp".to_owned(),
         "settings set alert.mail ops@example.org".to_owned(),
         "sync add people --preset openldap --every 1m".to_owned(),
+        "sync rule add people --everybody --no-preview".to_owned(),
     ];
     let mut services = Vec::new();
     for (name, command) in [

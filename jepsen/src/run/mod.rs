@@ -43,7 +43,7 @@ const ENDING: (&str, &str) = ("power-all", "power-ending");
 /// The directory for the files and logs of the nodes, in the directory of a run.
 const NODES: &str = "nodes";
 /// Parts of the messages of nodes, and of their libraries, when a disk fails.
-const DISK_ERRORS: [&str; 11] = [
+const DISK_ERRORS: [&str; 13] = [
     "Input/output error",
     "No space left",
     "StorageError",
@@ -54,6 +54,8 @@ const DISK_ERRORS: [&str; 11] = [
     "could not be closed",
     "cannot close the Raft log",
     "cannot write marker file",
+    "cannot write the backup journal",
+    "a scheduled backup has failed",
     "cannot renew the node's certificate",
 ];
 /// The faults that cause these messages. A slow disk causes no failure, and a node without power
