@@ -44,7 +44,7 @@ fn view(state: &State, secret: ExposedSecret<'_>) -> api::ExposedSecret {
                 Some(&Holder::Application { client, .. }) => client_name(state, client),
                 Some(Holder::Person { .. }) | None => "",
             };
-            row(Kind::ApiKey, application, &id.to_string())
+            row(Kind::ApiKey, application, &format!("ID {id}"))
         }
     }
 }
@@ -72,7 +72,7 @@ fn sealed(state: &State, secret: Secret) -> api::ExposedSecret {
         Secret::EapKey => row(Kind::EapKey, "", ""),
         Secret::AcmeAccountKey => row(Kind::AcmeKey, "", "account"),
         Secret::AcmeCertificateKey => row(Kind::AcmeKey, "", "certificate"),
-        Secret::SigningKey(id) => row(Kind::SigningKey, "", &id.to_string()),
+        Secret::SigningKey(id) => row(Kind::SigningKey, "", &format!("ID {id}")),
         Secret::AuthorityKey => row(Kind::SigningKey, "", "cluster CA"),
         Secret::BackupPassphrase => row(Kind::RecoveryKey, "", ""),
     }
@@ -83,7 +83,7 @@ fn method(state: &State, kind: Kind, id: DeviceId) -> api::ExposedSecret {
     let user = device.and_then(|it| it.user).map(|user| state.own_name(user)).unwrap_or_default();
     match device.filter(|it| !it.serial.is_empty()) {
         Some(token) => row(kind, &user, &token.serial),
-        None => row(kind, &user, &id.to_string()),
+        None => row(kind, &user, &format!("ID {id}")),
     }
 }
 

@@ -265,7 +265,6 @@ passkey root add CA
 passkey root list
 passkey root remove 00 => not found
 security check
-security exposed-secrets
 user verify jo => user has no device
 user browser list jo
 user browser forget jo

@@ -53,9 +53,13 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let form = Form::new(&cx, "Undo revocations", [Field::choice("scope", "Apply to", scopes)]);
     let table = Table::new(&["Select", "Name", "Change"], page.items.iter().map(row));
     let more = format!("Showing the first {ROWS_MAX} of {total}. Filter to find others.");
-    let card = Card::of(table.otherwise("No revocations found."))
-        .with_all(page.next.is_some().then(|| Text::quiet(more)))
-        .with_all((total > 0).then(|| form.bulk().to(here.clone())));
+    let table = table.otherwise("No revocations found.");
+    let card = if total == 0 {
+        Card::of(table)
+    } else {
+        Card::of(form.bulk().to(here.clone())).with(table)
+    };
+    let card = card.with_all(page.next.is_some().then(|| Text::quiet(more)));
     let view = View::new("Later revocations")
         .lead(
             "These changes came after the restored time, and still apply. Some may be intended, such \

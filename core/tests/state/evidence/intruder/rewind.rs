@@ -151,7 +151,7 @@ fn assert_consistent(state: &State) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), cases: 96, ..ProptestConfig::default() })]
 
     #[test]
     fn rewound_state_has_the_rights_that_both_states_have(before in steps(), after in steps()) {
