@@ -137,7 +137,7 @@ pub async fn restore(
         saved.journals.refuse_growth().await?;
     }
     let keys = adopt_keys(config, &data_keys)?;
-    let SavedCluster { mut logs, highest, restored_to, .. } = saved;
+    let SavedCluster { mut logs, highest, restored_to, has_gone_back, .. } = saved;
     let known_nodes = logs.state.nodes().iter().map(|(id, _)| id);
     let node = restored_node_id(known_nodes.fold(highest.node, NodeId::max));
     let key = PrivateKey::generate()?;
@@ -161,6 +161,10 @@ pub async fn restore(
     if kind == RestoredIdentity::NewKeys {
         let new = new_keys::replace_keys(&mut logs.state, &mut index, &keys);
         replaced = Some(new.map_err(RestoreRefusal::from)?);
+    } else if has_gone_back {
+        // The earlier state may have its secrets under an earlier data key.
+        new_keys::finish_rotation(&mut logs.state, &mut index, &keys)
+            .map_err(RestoreRefusal::from)?;
     }
     logs.add_new_records().map_err(RestoreRefusal::from)?;
     let state = logs.state.clone();

@@ -49,7 +49,7 @@ pub enum ReplaceKeysError {
 ///
 /// # Errors
 /// When a secret does not open, or the keyring cannot be written. The state is of no use then.
-pub fn replace_keys(
+pub(super) fn replace_keys(
     state: &mut State,
     index: &mut u64,
     keys: &Keyring,
@@ -90,7 +90,7 @@ pub fn replace_keys(
 ///
 /// # Errors
 /// As [`replace_keys`].
-pub fn finish_rotation(
+pub(super) fn finish_rotation(
     state: &mut State,
     index: &mut u64,
     keys: &Keyring,

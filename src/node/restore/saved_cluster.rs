@@ -29,6 +29,7 @@ pub struct SavedCluster {
     pub(super) data_keys: Vec<Zeroizing<Vec<u8>>>,
     pub(super) highest: Highest,
     pub(super) journals: JournalWatch,
+    pub(super) has_gone_back: bool,
     /// Which logs are intact.
     pub log_report: LogReport,
     /// The index of the last entry that was replayed.
@@ -72,6 +73,7 @@ impl SavedCluster {
             data_keys: replayed.data_keys,
             highest: Highest { index: highest.index.max(replayed.index), ..highest },
             journals,
+            has_gone_back: go_back.is_some(),
             log_report,
             index: replayed.index,
             restored_to: replayed.complete_until,

@@ -41,7 +41,7 @@ const FOLDER_LOSS_MAX: u64 = 5;
 
 /// Until when each mirror that copies from this node has every change.
 #[derive(Default)]
-pub struct MirrorProgress(Mutex<BTreeMap<AccessId, Timestamp>>);
+pub(crate) struct MirrorProgress(Mutex<BTreeMap<AccessId, Timestamp>>);
 
 #[compiled_here]
 impl Handler<api::AddMirror> for Backups {

@@ -23,7 +23,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Reads the folder on a thread other than the writer's, which no mirror must delay.
 #[derive(Default)]
-pub struct FolderReader(Mutex<Option<FolderThread>>);
+pub(crate) struct FolderReader(Mutex<Option<FolderThread>>);
 
 #[compiled_here]
 impl Handler<api::ListBackupFiles> for Backups {
