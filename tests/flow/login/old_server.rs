@@ -232,10 +232,15 @@ fn the_report_says_who_has_moved_and_who_depends_on_the_old_server() {
 }
 
 #[test]
-fn after_a_restore_an_administrator_must_set_the_old_servers_date_again() {
+fn legacy_server_that_a_review_has_revoked_needs_its_date_again() {
     flow(async |at| {
         let (vpn, ..) = moving(&at).await;
-        at.restore(at.backup().await).await;
+        let backup = at.backup().await;
+        at.wait(crate::harness::minutes(2)).await;
+        at.restore(backup).await;
+        assert_eq!(vpn.login("bob", BOTH).await, Rejected);
+        let body = watchword_api::ReviewDecision { keep: Some(Vec::new()), ..Default::default() };
+        at.perform(watchword_api::FinishRestoreReview { body }).await.done();
         assert_eq!(vpn.login("bob", BOTH).await, Rejected);
         let advice = at.edit_client("vpn", |_| {}).await.done().warnings().concat();
         assert!(advice.contains("stopped by a restore"), "{advice}");

@@ -69,6 +69,10 @@ fn allowed(replica: &Replica, actor: &Actor) -> Vec<Permission> {
     Permission::ALL.into_iter().filter(|it| replica.state.check_some(actor, *it).is_ok()).collect()
 }
 
+fn of_an_owner() -> Vec<Permission> {
+    allowed(&office(), &user(MARA))
+}
+
 fn finish(replica: &Replica, keep: Vec<ReviewItem>) -> FinishReview {
     FinishReview { version: replica.state.review_version(), keep }
 }
@@ -124,7 +128,7 @@ proptest! {
         replica.change(&root(), NameReviewer { user: user_id(MARA) });
         let keep = holders.iter().zip(keeps).filter(|(_, keeps)| *keeps).map(|((item, _), _)| *item);
         replica.change(&user(MARA), finish(&replica, keep.collect()));
-        prop_assert_eq!(allowed(&replica, &user(MARA)), Permission::ALL);
+        prop_assert_eq!(allowed(&replica, &user(MARA)), of_an_owner());
         for ((_, actor), is_kept) in holders.iter().zip(keeps) {
             let expected = match (is_kept, keeps) {
                 (false, _) => Vec::new(),
@@ -141,7 +145,7 @@ proptest! {
 fn short_gap_holds_nothing() {
     let mut replica = office();
     replica.short_gap();
-    assert_eq!(allowed(&replica, &user(OLGA)), Permission::ALL);
+    assert_eq!(allowed(&replica, &user(OLGA)), of_an_owner());
     assert!(allowed(&replica, &key()).contains(&Permission::EditUsers));
     let nothing = replica.signed(&root(), finish(&replica, Vec::new()));
     assert_eq!(replica.apply(nothing), Applied::Refused(Refusal::NoOpenReview));
@@ -159,7 +163,7 @@ fn only_root_names_the_one_owner() {
     assert!(matches!(replica.apply(by_mara), Applied::Refused(Refusal::NotPermitted(_))));
     replica.change(&root(), name(OLGA));
     assert_eq!(allowed(&replica, &user(MARA)), []);
-    assert_eq!(allowed(&replica, &user(OLGA)), Permission::ALL);
+    assert_eq!(allowed(&replica, &user(OLGA)), of_an_owner());
 }
 
 #[test]

@@ -60,6 +60,8 @@ proptest! {
             replica.apply(CorrectTime.into());
         } else {
             replica.recover_at(noticed, stated);
+            // A leader writes some entry as soon as it has started.
+            replica.apply(Checkpoint.into());
         }
         let back = replica.now;
         for minute in 0..8 {
