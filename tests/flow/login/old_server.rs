@@ -239,8 +239,8 @@ fn legacy_server_that_a_review_has_revoked_needs_its_date_again() {
         at.wait(crate::harness::minutes(2)).await;
         at.restore(backup).await;
         assert_eq!(vpn.login("bob", BOTH).await, Rejected);
-        let body = watchword_api::ReviewDecision { keep: Some(Vec::new()), ..Default::default() };
-        at.perform(watchword_api::FinishRestoreReview { body }).await.done();
+        let body = api::ReviewDecision { keep: Some(Vec::new()), ..Default::default() };
+        at.perform(api::FinishRestoreReview { body }).await.done();
         assert_eq!(vpn.login("bob", BOTH).await, Rejected);
         let advice = at.edit_client("vpn", |_| {}).await.done().warnings().concat();
         assert!(advice.contains("stopped by a restore"), "{advice}");

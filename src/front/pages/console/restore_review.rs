@@ -76,8 +76,11 @@ fn summary(review: &RestoreReview) -> Stack {
          finish this review.",
     );
     let seconds = review.gaps.iter().map(|gap| gap.seconds).sum();
+    // The whole words do not fit into a card on a phone.
+    let length = in_words(Duration::from_secs(seconds));
+    let length = length.replace("seconds", "s").replace("minutes", "min");
     let figures = vec![
-        (in_words(Duration::from_secs(seconds)), "Possible gap"),
+        (length, "Possible gap"),
         (figure(review.items.len() as u64), "Roles and keys to confirm"),
         (figure(review.signed_in), "Users signed in since"),
     ];
