@@ -59,18 +59,28 @@ impl LogTail {
     /// When they were purged, or the store has failed.
     #[compiled_here]
     pub async fn read(&self, first: u64, last: u64) -> io::Result<TailEntries> {
-        let progress = self.0.inner.medium.progress();
-        while progress.written() <= last {
-            if let Some(fault) = progress.fault() {
-                return Err(io::Error::other(fault.to_owned()));
-            }
-            TypeConfig::sleep(WRITTEN_LOOK).await;
-        }
+        self.wait_until_durable(last).await?;
         let entries = self.0.inner.log.clone().limited_get_log_entries(first, last + 1).await?;
         if entries.first().map(|entry| entry.log_id.index) != Some(first) {
             return Err(io::Error::other(format!("entry {first} was purged from the log")));
         }
         Ok(TailEntries(entries))
+    }
+
+    /// Waits until the store has the entry `index`. A follower may apply an entry before it has written it.
+    ///
+    /// # Errors
+    /// When the store has failed.
+    #[compiled_here]
+    pub async fn wait_until_durable(&self, index: u64) -> io::Result<()> {
+        let progress = self.0.inner.medium.progress();
+        while progress.written() <= index {
+            if let Some(fault) = progress.fault() {
+                return Err(io::Error::other(fault.to_owned()));
+            }
+            TypeConfig::sleep(WRITTEN_LOOK).await;
+        }
+        Ok(())
     }
 
     /// Makes snapshots wait a moment until the backup has their entries. `None`: there is no backup.

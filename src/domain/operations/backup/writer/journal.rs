@@ -206,6 +206,8 @@ impl Journal<'_> {
             }
             drop(self.closed.send(name.clone()));
         }
+        // After a power cut, a journal that is ahead of the store would stop this node.
+        self.tail.wait_until_durable(start.position.index).await?;
         let file = self.begin(start, target, None).await?;
         self.openings += 1;
         let coverage = Coverage { opening: self.openings, after, until: start.position.index };
