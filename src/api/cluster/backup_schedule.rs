@@ -62,7 +62,7 @@ pub struct BackupsView {
     /// The nodes that follow it.
     pub nodes: Vec<NodeBackupView>,
     /// How much a restore would lose right now.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "crate::RecoveryPointView::is_empty")]
     pub recovery_point: crate::RecoveryPointView,
 }
 

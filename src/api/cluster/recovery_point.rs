@@ -95,6 +95,11 @@ state_words! {
 }
 
 impl RecoveryPointView {
+    /// Whether backups are off, and there is no mirror.
+    pub fn is_empty(&self) -> bool {
+        self.copies.is_empty()
+    }
+
     /// The most recent copy. One whose age is unknown comes last.
     pub fn best(&self) -> Option<&BackupCopyView> {
         self.copies.iter().min_by_key(|copy| copy.rank())
