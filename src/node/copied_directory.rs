@@ -36,9 +36,6 @@ pub(crate) async fn close_gap(config: &Config, node: NodeId) -> Result<(), NodeE
         source: config.data_dir.display().to_string().into(),
     };
     watchword_cluster::recover(&config.data_dir, node, gap).await?;
-    tracing::warn!(
-        "the data directory is a copy, so later changes may be missing; run: watchword restore-review show"
-    );
     declare_move(config)
 }
 

@@ -96,7 +96,7 @@ enum Command {
     Remove(cluster::members::RemoveMemberArgs),
     /// Replace a failed node
     Replace(cluster::members::ReplaceArgs),
-    /// Review what a restore or recovery may have lost, and end its holds
+    /// Review a restore or recovery, and end its holds
     #[command(subcommand)]
     RestoreReview(cluster::restore_review::RestoreReviewCommand),
     /// Recover the cluster from this node after loss of quorum

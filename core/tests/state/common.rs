@@ -423,6 +423,12 @@ pub(crate) fn found() -> Command {
 
 /// `state` after a restore at `now`, with a gap that is short if `stopped_at` is given and near its time.
 pub(crate) fn restored_after(state: State, now: u64, stopped_at: Option<Timestamp>) -> State {
+    let restoration = restoration(&state, now, stopped_at);
+    state.restored(0, &restoration)
+}
+
+/// How [`restored_after`] restores.
+pub(crate) fn restoration(state: &State, now: u64, stopped_at: Option<Timestamp>) -> Restoration {
     let gap = Gap {
         cause: GapCause::Restore,
         last_known: state.time(),
@@ -431,7 +437,7 @@ pub(crate) fn restored_after(state: State, now: u64, stopped_at: Option<Timestam
         doubts: Vec::new(),
         source: "backups".into(),
     };
-    let restoration = Restoration {
+    Restoration {
         gap,
         restored_to: "2026-01-01T00:00:00Z".into(),
         node: 101,
@@ -439,8 +445,7 @@ pub(crate) fn restored_after(state: State, now: u64, stopped_at: Option<Timestam
         public_key: public_key(101),
         authority: None,
         epoch_seen: 0,
-    };
-    state.restored(0, &restoration)
+    }
 }
 
 /// `state` after a restore at `now`, right after the cluster has stopped.

@@ -264,6 +264,8 @@ fn a_restored_state_goes_on_with_the_replacement() {
     let restored = restored_now(state, replica.now);
     assert_eq!(restored.data_keys(), replica.state.data_keys());
     let mut restored = Replica { state: restored, log: replica.log, now: replica.now };
+    // The first entry settles the gap, whatever it is.
+    restored.apply(watchword_core::command::Checkpoint.into());
     refuses(&mut restored, RetireKeys { generation: 1 }.into(), Refusal::SealedOtherwise(5));
     restored.apply(reseal(&all(), 1, 2));
     assert_eq!(restored.apply(RetireKeys { generation: 1 }.into()), Applied::Done);

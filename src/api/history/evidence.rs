@@ -41,7 +41,7 @@ pub struct EvidenceReport {
     pub usage: PeriodReport,
     /// The times of the period whose sign-ins and changes a restore or a recovery may have lost. No list is
     /// complete for these.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gaps: Vec<RestoreGap>,
     /// Each role that somebody had during the period.
     pub administrators: Vec<TenureView>,

@@ -26,10 +26,13 @@ enum Step {
     Mark(Mark),
 }
 
-/// A state, and the index of its last entry.
-struct Savepoint {
+/// What a replay knew at one entry.
+struct Savepoint<'a> {
     state: State,
     index: u64,
+    complete_until: Timestamp,
+    ends: Vec<&'a OpenJournal>,
+    doubts: usize,
 }
 
 /// How the replay of one file has ended.
@@ -47,9 +50,9 @@ pub(super) struct Follower<'a, 'b> {
     /// The journals whose ends lie ahead, the nearest last.
     ends: Vec<&'a OpenJournal>,
     /// The state before the current file, until one of its marks has matched.
-    unconfirmed: Option<Savepoint>,
+    unconfirmed: Option<Savepoint<'a>>,
     /// The state at the limit, while the current file is read on to its next mark.
-    at_limit: Option<Savepoint>,
+    at_limit: Option<Savepoint<'a>>,
     /// Whether the replay has given another result than the nodes had. Then no mark can match any more.
     has_diverged: bool,
 }
@@ -154,9 +157,8 @@ impl<'a, 'b> Follower<'a, 'b> {
                 }
             }
             self.replayed.index = index;
-            if self.unconfirmed.is_none() {
-                self.compare_ends();
-            }
+            self.replayed.complete_until = self.replayed.state.time();
+            self.compare_ends();
         }
         true
     }
@@ -195,7 +197,7 @@ impl<'a, 'b> Follower<'a, 'b> {
             ));
         }
         self.unconfirmed = None;
-        self.replayed.complete_until = mark.complete_until;
+        self.replayed.complete_until = self.replayed.complete_until.max(mark.complete_until);
         true
     }
 
@@ -223,13 +225,22 @@ impl<'a, 'b> Follower<'a, 'b> {
         Position::of(self.index(), &self.replayed.state)
     }
 
-    fn savepoint(&self) -> Savepoint {
-        Savepoint { state: self.replayed.state.clone(), index: self.index() }
+    fn savepoint(&self) -> Savepoint<'a> {
+        Savepoint {
+            state: self.replayed.state.clone(),
+            index: self.index(),
+            complete_until: self.replayed.complete_until,
+            ends: self.ends.clone(),
+            doubts: self.replayed.doubts.len(),
+        }
     }
 
-    fn return_to(&mut self, savepoint: Savepoint) {
+    fn return_to(&mut self, savepoint: Savepoint<'a>) {
         self.replayed.state = savepoint.state;
         self.replayed.index = savepoint.index;
+        self.replayed.complete_until = savepoint.complete_until;
+        self.replayed.doubts.truncate(savepoint.doubts);
+        self.ends = savepoint.ends;
     }
 }
 

@@ -20,7 +20,8 @@ async fn erasure_reaches_each_store_across_restarts() {
     sites.add_users(0..100).await;
     let index = sites.node(NEAR).snapshot().await.expect("taken");
     sites.until(WITNESS, "it purges", |it| it.status().purged == Some(index)).await;
-    assert!([NEAR, OTHER, WITNESS].iter().all(|node| sites.has_erased_user(*node)));
+    sites.until(OTHER, "it has the users", |it| it.look(|state| state.user_count()) == 100).await;
+    assert_eq!([NEAR, OTHER, WITNESS].map(|node| sites.has_erased_user(node)), [true; 3]);
 
     sites.lose(OTHER).await;
     let Command::AddUser(user) = add_user(ERASED) else { panic!("another command") };

@@ -118,8 +118,8 @@ fn a_link_fits_no_other_change_at_the_same_log_index() {
     let mut backup = reachable();
     backup.change(&root(), new_user(2, "kim", Vec::new()));
     backup.change(&root(), edit(2, |it| it.mail = Some("kim@example.org".into())));
-    let Command::Found(founding) = found() else { panic!("a founding") };
-    assert_eq!(backup.apply(founding.into()), Applied::Done);
+    let Command::Found(mut founding) = found() else { panic!("a founding") };
+    assert_eq!(backup.apply(founding.clone().into()), Applied::Done);
     // The log goes on from the backup with one entry, and then with a bypass.
     let link = |mut replica: Replica, between: Command, user, later_ms: u64| {
         replica.now += later_ms;
@@ -130,10 +130,13 @@ fn a_link_fits_no_other_change_at_the_same_log_index() {
     };
     let (nothing, recover) = (|| unblock(2), || Command::from(Recover { node: 1 }));
     let (index, sent) = link(backup.clone(), nothing(), 1, 1_000);
-    let state = restored_now(backup.state.clone(), START + 1);
+    founding.authority.cluster = watchword_core::id::ClusterId([8; 16]);
+    let mut restoration = restoration(&backup.state, START + 1, Some(backup.state.time()));
+    restoration.authority = Some(founding.authority);
+    let state = backup.state.clone().restored(0, &restoration);
     let restored = Replica { state, ..backup.clone() };
     for (what, (same, other)) in [
-        ("a restored cluster", link(restored, nothing(), 1, 1_000)),
+        ("another cluster", link(restored, nothing(), 1, 1_000)),
         ("another person", link(backup.clone(), recover(), 2, 1_000)),
         ("another change", link(backup.clone(), recover(), 1, 2_000)),
     ] {
