@@ -261,7 +261,8 @@ fn target(state: &State, record: &RecordKey) -> Option<AuditTarget> {
 
 /// A sync runs on a node, but acts for its source.
 fn sync_source(event: &Event) -> Option<String> {
-    if !matches!(event.actor, Actor::Node(_)) {
+    // The `source` of a gap is the folder that was restored.
+    if !matches!(event.actor, Actor::Node(_)) || event.action == "cluster.gap" {
         return None;
     }
     if event.action == "source.run" {
