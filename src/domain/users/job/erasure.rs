@@ -12,6 +12,8 @@ use super::store::{Item, Job};
 
 /// Pause between two looks. Pages do not wait for it.
 const LOOK: Duration = Duration::from_secs(10);
+const ERASED: &str = "the user was erased";
+const UNREADABLE: &str = "the row is invalid; the details were removed when a user was erased";
 
 impl Jobs {
     /// Follows the erasures, also while nobody asks for jobs. Never returns.
@@ -40,7 +42,10 @@ impl Job {
         }
         if state.history().erased().any(|(_, record)| record >= self.first_record) {
             for item in &mut self.items {
-                if item.is_erased(state, self.first_record) {
+                if item.is_unreadable() {
+                    item.row.reason = Some(UNREADABLE.to_owned());
+                    self.has_erased_rows = true;
+                } else if item.is_erased(state, self.first_record) {
                     item.erase();
                     self.has_erased_rows = true;
                 }
@@ -54,6 +59,13 @@ impl Job {
 }
 
 impl Item {
+    /// Such a row names no user, but its reason may quote a cell about anybody.
+    fn is_unreadable(&self) -> bool {
+        self.user.is_none()
+            && self.row.username.is_empty()
+            && self.row.reason.as_deref().is_some_and(|reason| reason != ERASED)
+    }
+
     /// A row without a user counts by its name, unless its job was prepared after the erasure.
     fn is_erased(&self, state: &State, first_record: u64) -> bool {
         match self.user {
@@ -70,7 +82,7 @@ impl Item {
             line: self.row.line,
             username: String::new(),
             outcome: if self.steps.is_empty() { self.row.outcome } else { JobOutcome::Refused },
-            reason: Some("the user was erased".to_owned()),
+            reason: Some(ERASED.to_owned()),
             fields: Vec::new(),
         };
         *self = Self { row, user: None, steps: Vec::new(), undo: Vec::new() };

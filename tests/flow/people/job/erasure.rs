@@ -29,7 +29,7 @@ fn erased_user_is_in_no_job_and_undone_import_cannot_be_restored() {
 
         for JobView { id, .. } in [&unstarted, &undone, &imported, &disabled, &refused] {
             let shown = rows(&desk.show(id).await.done()).join("\n").to_lowercase();
-            assert!(shown.contains("kimberly") && shown.contains("the user was erased"), "{shown}");
+            assert!(shown.contains("kimberly") && shown.contains("user was erased"), "{shown}");
             assert!(
                 ["johanna", "zeller", "2273"].iter().all(|text| !shown.contains(text)),
                 "{shown}"
