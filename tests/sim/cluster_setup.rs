@@ -127,7 +127,7 @@ impl ClusterSetup {
         let mut saved = State::decode(&backup.state)?;
         let gap = Gap {
             cause: GapCause::Restore,
-            last_known: saved.time(),
+            last_known: backup.time.max(saved.time()),
             stopped_at: Some(clock::now()),
             noticed: clock::now(),
             doubts: Vec::new(),

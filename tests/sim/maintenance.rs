@@ -10,6 +10,8 @@ pub struct Backup {
     pub(crate) state: Vec<u8>,
     pub(crate) data_keys: Vec<u8>,
     pub(crate) index: u64,
+    /// When it was taken.
+    pub(crate) time: watchword_core::time::Timestamp,
 }
 
 impl Backup {
@@ -32,7 +34,7 @@ impl Handles {
         let state = self.cluster.read().await?;
         let index = *self.cluster.changes().borrow();
         let data_keys = self.keys.export(state.data_keys())?.to_vec();
-        Ok(Backup { state: state.encode()?, data_keys, index })
+        Ok(Backup { state: state.encode()?, data_keys, index, time: watchword_base::clock::now() })
     }
 
     /// Replaces the data key, or finishes a replacement that has begun.
