@@ -88,7 +88,15 @@ pub(crate) fn create(
     if history.first() == history.next() {
         return Ok(());
     }
-    let archive = open(data_dir, history)?;
+    fill(&open(data_dir, history)?, history, segments)
+}
+
+/// Puts the `segments` of `history` into an empty `archive`, and closes it. Blocks.
+pub(crate) fn fill(
+    archive: &Archive,
+    history: &History,
+    segments: &mut SavedSegments<'_>,
+) -> io::Result<()> {
     archive.skip_to(history.first()).map_err(io::Error::other)?;
     for segment in segments {
         let SavedSegment { first, records } = segment?;

@@ -70,6 +70,11 @@ pub enum Mutant {
     KeepChallengesAlone,
     // Nodes without data.
     FoundBesideSilent,
+    // Backups and restores.
+    SkipEntry,
+    ShipUncommitted,
+    OmitGap,
+    KeepEpoch,
     // The server.
     SkipPassword,
     AskAgain,

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use crate::command::{Moment, Refusal};
 use crate::gap::Gap;
+use crate::mutant::Mutant;
 use crate::node::{Authority, Node, NodeId, check_node_name, site_name};
 use crate::state::State;
 
@@ -63,8 +64,12 @@ impl State {
         state.nodes.nodes.insert(*node, Arc::new(new));
         // By the clock, so that the later of two restores from the same files has the higher epoch.
         let leap = state.nodes.epoch.max(*epoch_seen).saturating_add(EPOCH_LEAP);
-        state.nodes.epoch = leap.max(now.seconds());
-        state.close_gap(gap, Moment { index, now, stamped: gap.noticed, issuer: None });
+        if !Mutant::KeepEpoch.is_active() {
+            state.nodes.epoch = leap.max(now.seconds());
+        }
+        if !Mutant::OmitGap.is_active() {
+            state.close_gap(gap, Moment { index, now, stamped: gap.noticed, issuer: None });
+        }
         state.time = now;
         let spread_ms = state.clock_spread_ms();
         state.leases.lose_all_but(None, spread_ms);

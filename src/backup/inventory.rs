@@ -27,7 +27,7 @@ pub struct Inventory {
     /// The base that was named instead of a folder.
     pub named: Option<FoundBase>,
     /// All bases, the latest first.
-    pub(crate) bases: Vec<FoundBase>,
+    pub bases: Vec<FoundBase>,
     pub(crate) journals: Vec<FoundJournal>,
     wrapped_keys: Vec<PathBuf>,
     /// Files with a node's name for them, but without a header.

@@ -69,7 +69,7 @@ pub struct ClusterSetup {
     keys: Keyring,
     data_keys: Vec<u8>,
     /// The parent of the nodes' directories.
-    dir: PathBuf,
+    pub(crate) dir: PathBuf,
     appointed: Cell<u32>,
 }
 
@@ -147,12 +147,14 @@ impl ClusterSetup {
         state.take_records();
         state.keep_history_from(u64::MAX);
         let disk = host.disk.borrow().clone();
-        create_in_memory_from(&disk, FOUNDER, host.address(), backup.index, &state).await?;
+        let no_logs = &mut std::iter::empty();
+        create_in_memory_from(&disk, FOUNDER, host.address(), backup.index, &state, no_logs)
+            .await?;
         host.identity.replace(Some(Rc::new(identity)));
         Ok(())
     }
 
-    fn identity(&self, node: NodeId, data_keys: &[u8]) -> anyhow::Result<Identity> {
+    pub(crate) fn identity(&self, node: NodeId, data_keys: &[u8]) -> anyhow::Result<Identity> {
         let key = PrivateKey::generate()?;
         self.appointed.set(self.appointed.get() + 1);
         let dir = self.dir.join(format!("identity-{}", self.appointed.get()));

@@ -8,12 +8,14 @@
 //! * `world`: one run, from the creation of the cluster to its healing
 //! * `sites`: another kind of run, with two sites and a witness
 //! * `alone`: a third kind, in which a site is cut off and goes on alone
+//! * `restore`: a fourth kind, in which all nodes are lost and the cluster is restored
 //! * `driver`: the ticks of a run of these kinds
 //! * `bootstrap`: a kind without logins, in which nodes without data form a cluster
 //! * [`environment`]: hosts with their nodes, the network and its delays, time and randomness
 //! * [`cluster_setup`]: the creation of the cluster
 //! * `workload`: clients, users, administrators and programs
 //! * [`maintenance`]: a new data key, and backups
+//! * [`backup`]: backup folders, their comparison with the live states, and a restore from them
 //! * [`peer`]: the phones, a provider of SMS and calls, a directory, connections over LDAP
 //! * `archive_check`: what must be true of the archives
 //! * `fault`: causes faults
@@ -26,6 +28,7 @@
 
 mod alone;
 mod archive_check;
+pub mod backup;
 mod bootstrap;
 pub mod cluster_setup;
 mod driver;
@@ -38,6 +41,7 @@ mod observe;
 pub mod panics;
 pub mod peer;
 mod progress;
+mod restore;
 mod scenario;
 pub mod seeds;
 mod sites;

@@ -82,6 +82,9 @@ struct Kind {
     /// Simulates nodes without data that start, are cut off and lose their disks
     #[arg(long, conflicts_with_all = ["ticks", "sites", "alone"])]
     bootstrap: bool,
+    /// Simulates the loss of all nodes, and a restore from their backup folders
+    #[arg(long, conflicts_with_all = ["ticks", "sites", "alone", "bootstrap"])]
+    restore: bool,
 }
 
 impl From<Kind> for RunKind {
@@ -90,6 +93,7 @@ impl From<Kind> for RunKind {
             Kind { sites: true, .. } => Self::Sites,
             Kind { alone: true, .. } => Self::Alone,
             Kind { bootstrap: true, .. } => Self::Bootstrap,
+            Kind { restore: true, .. } => Self::Restore,
             Kind { ticks, .. } => Self::Faults(ticks),
         }
     }

@@ -1,7 +1,9 @@
 //! What operators do to a whole cluster: replace its data key, and back it up.
 
+use anyhow::Context;
 use watchword_admin::AdminError;
 use watchword_api::{RekeySpec, ReplaceDataKey};
+use watchword_keys::{Owner, RecoveryKey};
 
 use crate::environment::host::Handles;
 
@@ -35,6 +37,16 @@ impl Handles {
         let index = *self.cluster.changes().borrow();
         let data_keys = self.keys.export(state.data_keys())?.to_vec();
         Ok(Backup { state: state.encode()?, data_keys, index, time: watchword_base::clock::now() })
+    }
+
+    /// The current recovery key, as an owner has saved it.
+    ///
+    /// # Errors
+    /// When backups are off.
+    pub fn recovery_key(&self) -> anyhow::Result<RecoveryKey> {
+        let state = self.cluster.state();
+        let sealed = &state.backup_schedule().context("backups are off")?.passphrase;
+        Ok(RecoveryKey::from_passphrase(&self.keys.open(Owner::BackupPassphrase, sealed)?))
     }
 
     /// Replaces the data key, or finishes a replacement that has begun.

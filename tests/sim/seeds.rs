@@ -14,7 +14,7 @@ use anyhow::{Context, anyhow, bail, ensure};
 use watchword_base::proc_stat::ProcStat;
 
 use crate::scenario::{Fault, Scenario};
-use crate::{alone, bootstrap, sites, world};
+use crate::{alone, bootstrap, restore, sites, world};
 
 /// The most processor time for a seed. Real time would fail good seeds on a busy machine.
 const PROCESSOR_TIME_MAX: Duration = Duration::from_secs(900);
@@ -37,6 +37,8 @@ pub enum RunKind {
     Alone,
     /// Nodes without data form a cluster.
     Bootstrap,
+    /// All nodes are lost, and the cluster is restored from its backup folders.
+    Restore,
 }
 
 impl RunKind {
@@ -47,6 +49,7 @@ impl RunKind {
             Self::Sites => vec!["--sites".to_owned()],
             Self::Alone => vec!["--alone".to_owned()],
             Self::Bootstrap => vec!["--bootstrap".to_owned()],
+            Self::Restore => vec!["--restore".to_owned()],
         }
     }
 
@@ -57,6 +60,7 @@ impl RunKind {
             Self::Sites => sites::COVERAGE.map(str::to_owned).into(),
             Self::Alone => alone::COVERAGE.map(str::to_owned).into(),
             Self::Bootstrap => bootstrap::COVERAGE.map(str::to_owned).into(),
+            Self::Restore => restore::COVERAGE.map(str::to_owned).into(),
         }
     }
 
@@ -81,6 +85,11 @@ impl RunKind {
             Self::Bootstrap => {
                 ensure!(trace.is_none(), "a run with --bootstrap has no trace");
                 bootstrap::run(seed)
+            }
+            Self::Restore => {
+                let scenario = restore::scenario(seed);
+                println!("{scenario}");
+                restore::run(&scenario, trace)
             }
         }
     }

@@ -15,6 +15,7 @@ sim-alone-1 forget_notes note_while_alone take_any_step outlive_lease trust_jour
 sim-alone-2 take_leased_token keep_challenges_alone
 sim-alone-3 hand_in_twice
 sim-bootstrap found_beside_silent
+sim-restore skip_entry ship_uncommitted omit_gap keep_epoch
 years ignore_inactivity outlive_exemption follow_late_passcodes keep_typing_errors charge_repeats
 histories hold_leavers expire_blocks reapply_file revive_secrets import_again drop_local_groups link_by_name
 alerts mute_returning_alerts
@@ -47,6 +48,7 @@ step_control() {
       sim-sites*) simulation_notices "$mutant" --sites ;;
       sim-alone*) simulation_notices "$mutant" --alone ;;
       sim-bootstrap) simulation_notices "$mutant" --bootstrap ;;
+      sim-restore) simulation_notices "$mutant" --restore ;;
       sim-*) simulation_notices "$mutant" ;;
       alerts) receiver_notices "$mutant" ;;
       histories) judge_notices "$mutant" ;;

@@ -1,7 +1,7 @@
 # Whole nodes under simulated time and network, and the model. A seed that fails prints the command that repeats it.
 # shellcheck shell=bash
 
-parts_seeds() { echo regressions plain sites alone bootstrap; }
+parts_seeds() { echo regressions plain sites alone bootstrap restore; }
 
 step_seeds() {
   if [ "$1" = regressions ]; then build_debug --bin sim; else build_long_tests --bin sim; fi
@@ -21,6 +21,10 @@ step_seeds() {
       target/long-tests/sim run --alone --count "${WATCHWORD_SIM_SEEDS:-100}" --random
       ;;
     bootstrap) target/long-tests/sim run --bootstrap --count "${WATCHWORD_SIM_SEEDS:-500}" --random ;;
+    restore)
+      target/long-tests/sim twice 1 --restore
+      target/long-tests/sim run --restore --count "${WATCHWORD_SIM_SEEDS:-100}" --random
+      ;;
   esac
 }
 

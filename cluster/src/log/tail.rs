@@ -10,6 +10,7 @@ use openraft::type_config::TypeConfigExt;
 use watchword_base::compiled_here;
 use watchword_core::State;
 use watchword_core::history::Digest;
+use watchword_core::mutant::Mutant;
 
 use crate::Cluster;
 use crate::log::payload::Payload;
@@ -29,6 +30,7 @@ impl TailEntries {
     /// Their commands, encoded. An entry without one is empty.
     pub fn commands(&self) -> impl ExactSizeIterator<Item = &[u8]> {
         self.0.iter().map(|entry| match &entry.payload {
+            _ if Mutant::SkipEntry.is_active() && entry.log_id.index.is_multiple_of(64) => &[],
             Payload::Normal(command) => command.bytes(),
             Payload::Blank | Payload::Membership(_) | Payload::Sealed(_) => &[],
         })

@@ -211,6 +211,7 @@ pub async fn create_in_memory_from(
     address: String,
     index: u64,
     state: &State,
+    segments: &mut history_folder::SavedSegments<'_>,
 ) -> Result<(), OpenError> {
     let memory = Path::new("memory");
     if !disk.is_empty() {
@@ -221,7 +222,13 @@ pub async fn create_in_memory_from(
     let (medium, _) = disk.open(node_id)?;
     let written = begin_with(&medium, node_id, address, index, bytes).await;
     close(memory, medium).await?;
-    written.map_err(failed(memory))
+    written.map_err(failed(memory))?;
+    let history = state.history();
+    if history.first() == history.next() {
+        return Ok(());
+    }
+    let archive = disk.archive().map_err(failed(memory))?;
+    history_folder::fill(&archive, history, segments).map_err(failed(memory))
 }
 
 async fn begin_with(

@@ -1,6 +1,7 @@
 //! Several nodes: their failures, their distance, their votes and their load.
 
 mod alerts;
+mod backup_journal;
 mod distance;
 mod failover;
 mod headroom;

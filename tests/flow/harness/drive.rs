@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use tracing_subscriber::EnvFilter;
 use watchword_core::format::FEATURE_LEVEL;
+use watchword_sim::backup::scratch_directory;
 use watchword_sim::cluster_setup::Placement;
 use watchword_sim::environment::entropy;
 use watchword_sim::environment::net::network;
@@ -104,7 +105,7 @@ fn run(nodes: usize, placements: Vec<Placement>, level: u32, test: Test) {
 
 fn simulate(nodes: usize, placements: Vec<Placement>, level: u32, counters: &Counters, test: Test) {
     // This comes before the simulation: the name of the directory depends on other processes.
-    let dir = tempfile::tempdir().expect("a directory");
+    let dir = scratch_directory().expect("a directory");
     let spin_guard = SpinGuard::start().expect("a guard");
     panics::watch();
     entropy::simulate(SEED);

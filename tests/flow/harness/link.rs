@@ -108,7 +108,7 @@ impl Scene {
         assert_eq!(proposed.await.expect("the node runs").expect("it is applied"), Applied::Done);
     }
 
-    fn handles(&self) -> Handles {
+    pub(super) fn handles(&self) -> Handles {
         self.host().running.borrow().clone().expect("the node runs")
     }
 }

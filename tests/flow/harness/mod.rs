@@ -2,6 +2,7 @@
 
 mod administration;
 pub(crate) mod authenticator;
+mod backup;
 mod browser;
 mod client;
 mod counters;
@@ -19,6 +20,7 @@ mod time_lapse;
 mod user;
 
 pub(crate) use administration::{text, texts};
+pub(crate) use backup::GapLength;
 pub(crate) use browser::form::{assert_says, press};
 pub(crate) use browser::html::Html;
 pub(crate) use browser::tab::{Tab, Visit};

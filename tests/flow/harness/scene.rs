@@ -250,7 +250,7 @@ impl Scene {
     }
 
     /// Cuts the power of all nodes that are not cut off, and returns them.
-    async fn kill_reachable(&self) -> Vec<Self> {
+    pub(super) async fn kill_reachable(&self) -> Vec<Self> {
         let mut nodes = self.nodes();
         nodes.retain(|node| !self.world.cut_off.borrow().contains(&node.at));
         for node in &nodes {

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, bail, ensure};
 use watchword_core::id::UserId;
 use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::user::device::Oath;
-use watchword_core::{Entry, State};
+use watchword_core::{Command, Entry, State};
 use watchword_keys::Keyring;
 
 use super::command;
@@ -99,6 +99,20 @@ impl Judge {
         self.check_revocations(&rights, later).context("years later")
     }
 
+    /// Goes on with a restored `state`, which has the entries up to `applied`. It is judged like one entry.
+    pub(super) fn resume(
+        &mut self,
+        intent: Intent,
+        state: State,
+        applied: u64,
+        keys: &Keyring,
+    ) -> Result<()> {
+        let earlier = std::mem::replace(&mut self.state, state).time();
+        self.applied = applied;
+        self.check_rights(&intent, earlier, None, keys).context("in the restored state")?;
+        self.judge(intent, Vec::new(), keys)
+    }
+
     fn check_entry(
         &mut self,
         intent: &Intent,
@@ -109,6 +123,17 @@ impl Judge {
         let earlier = self.state.time();
         self.state.apply(index, entry);
         self.applied = index;
+        self.check_rights(intent, earlier, Some(&entry.command), keys)
+    }
+
+    /// Compares the rights with those of the time `earlier`. `cause` is the command in between, if it is one.
+    fn check_rights(
+        &mut self,
+        intent: &Intent,
+        earlier: Timestamp,
+        cause: Option<&Command>,
+        keys: &Keyring,
+    ) -> Result<()> {
         let now = self.state.time();
         let rights = self.reader(keys).rights(now);
         let expired = self.timed.iter().filter(|it| it.holds_at(earlier) && !it.holds_at(now));
@@ -118,7 +143,7 @@ impl Judge {
                 continue;
             }
             ensure!(self.names(&intent.may_give, gained), "{gained:?} is given, but not named");
-            ensure!(command::may_widen(&entry.command), "this command must not give {gained:?}");
+            ensure!(cause.is_none_or(command::may_widen), "this command must not give {gained:?}");
         }
         for lost in self.rights.difference(&rights) {
             ensure!(self.names(&intent.may_take, lost), "{lost:?} is lost, but not named");

@@ -107,6 +107,12 @@ impl World {
         checked.map_err(|error| self.failure(what, &error))
     }
 
+    /// Checks the state of a node that was restored, whose log does not continue the earlier one.
+    pub(super) fn judge_restored_state(&mut self) -> Result<()> {
+        let links = act::source::follow_links(self)?;
+        self.judge.resume(links, self.at.look(State::clone), self.at.applied(), &self.at.keys())
+    }
+
     fn failure(&self, what: &str, error: &anyhow::Error) -> anyhow::Error {
         anyhow!("{what}: {error:#}\n  {}", self.story.join("\n  "))
     }

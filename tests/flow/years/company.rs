@@ -30,6 +30,8 @@ pub(super) const FOUNDERS: [(&str, &str, Source); 5] = [
     (ADMINISTRATOR, "battery staple", Source::Local),
 ];
 pub(super) const ADMINISTRATOR: &str = "adam";
+/// The owner, who only reviews restores.
+pub(super) const OWNER: &str = "olga";
 
 pub(crate) struct Company {
     pub(super) at: Scene,
@@ -114,6 +116,9 @@ impl Company {
             let user = company.add_user(person).await?;
             company.add_token(user).await?;
         }
+        company.at.user(OWNER).await;
+        let body = GrantView { role: "owner".to_owned(), groups: Vec::new() };
+        company.at.perform(api::AddAdministrator { user: OWNER.to_owned(), body }).await?;
         company.file.export(&company.at).await?;
         Ok(company)
     }

@@ -16,7 +16,6 @@ pub(super) const AUDITOR: &str = "audrey";
 /// The label of an API key that leaks.
 const KEY: &str = "report";
 
-#[derive(Clone)]
 pub(super) struct ConfigurationFile {
     content: Configuration,
     /// The SCIM id of the group that the file means.

@@ -38,6 +38,7 @@ use watchword_keys::Keyring;
 use watchword_keys::config::KeySource;
 use watchword_keys::pki::{Authority, PrivateKey};
 
+use crate::backup::BackupFolder;
 use crate::cluster_setup::cheap_hash;
 use crate::environment::entropy;
 use crate::environment::net::{SimulatedListener, SimulatedNet, dial, drop_connections_to};
@@ -92,9 +93,9 @@ pub struct Identity {
     certificate: CertificateDer<'static>,
     /// The certificate of the authority.
     authority: CertificateDer<'static>,
-    key: PrivateKey,
+    pub(crate) key: PrivateKey,
     /// The directory of the keyring.
-    dir: PathBuf,
+    pub(crate) dir: PathBuf,
     is_witness: bool,
 }
 
@@ -192,6 +193,8 @@ pub struct Host {
     pub starts: Cell<u64>,
     /// What its node reads in place of the directories of sources.
     pub people_reader: RefCell<Option<Arc<dyn PeopleReader>>>,
+    /// Where its node writes backups.
+    backup_folder: RefCell<Option<BackupFolder>>,
     /// The pace from its next start on.
     pub(crate) pace: Cell<Pace>,
     jobs: RefCell<Option<mpsc::UnboundedSender<Job>>>,
@@ -216,6 +219,7 @@ impl Host {
             is_ready: Cell::new(false),
             starts: Cell::new(0),
             people_reader: RefCell::default(),
+            backup_folder: RefCell::default(),
             pace: Cell::default(),
             jobs: RefCell::default(),
             sync,
@@ -235,6 +239,21 @@ impl Host {
         let checkpoint = Duration::from_secs(60);
         self.pace.set(Pace { checkpoint, readiness: Duration::from_secs(1), ..self.pace.get() });
         self.snapshot_after.set(snapshot_after);
+    }
+
+    /// Has its node write backups into `folder`, now and after each start, until the host is wiped.
+    ///
+    /// # Panics
+    /// When it has a folder already.
+    pub fn start_backups(&self, folder: &BackupFolder) {
+        assert!(self.backup_folder.replace(Some(folder.clone())).is_none(), "it has a writer");
+        self.spawn_backup_writer();
+    }
+
+    fn spawn_backup_writer(&self) -> Option<()> {
+        let data_dir = self.identity.borrow().as_ref()?.dir.clone();
+        let setup = self.backup_folder.borrow().as_ref()?.writer_setup(data_dir);
+        self.spawn(move |node| node.admin.write_backups(setup))
     }
 
     /// Returns the id of the node that belongs here.
@@ -304,6 +323,7 @@ impl Host {
     pub fn wipe(&self) {
         self.disk.replace(MemoryDisk::new(self.sync));
         self.journal.lose();
+        self.backup_folder.replace(None);
         self.identity.replace(None);
     }
 
@@ -461,6 +481,7 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
 
     let (jobs, mut waiting) = mpsc::unbounded_channel::<Job>();
     host.jobs.replace(Some(jobs));
+    host.spawn_backup_writer();
     host.running.replace(Some(handles.clone()));
     host.replica.replace(Some(cluster.clone()));
     let mut readiness = tokio::time::interval(host.pace.get().readiness);

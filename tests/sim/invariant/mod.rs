@@ -144,6 +144,16 @@ pub(crate) fn of_deputies() -> Vec<Box<dyn Invariant>> {
     ]
 }
 
+/// Returns the invariants that also hold across a restore from the journal.
+pub(crate) fn of_restores() -> Vec<Box<dyn Invariant>> {
+    vec![
+        Box::new(raft::digest_equality::DigestEquality::default()),
+        Box::new(login::passcode_once::PasscodeOnce::default()),
+        Box::new(login::shut_out::ShutOut::default()),
+        Box::new(login::both_factors::BothFactors),
+    ]
+}
+
 /// Returns the invariants about what programs are told. These also hold across a restore.
 pub(crate) fn of_programs() -> Vec<Box<dyn Invariant>> {
     vec![

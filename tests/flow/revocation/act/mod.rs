@@ -103,7 +103,7 @@ const OTHERS: &[Act] = acts![
     job::revert,
 ];
 
-const OF_TIME: &[Act] = acts![node::wait, node::maintain];
+const OF_TIME: &[Act] = acts![node::wait, node::maintain, node::lose];
 
 pub(super) const WITHOUT_TIME: &[&[Act]] = &[ON_ACCOUNTS, OTHERS];
 pub(super) const ALL: &[&[Act]] = &[ON_ACCOUNTS, OTHERS, OF_TIME];

@@ -6,6 +6,7 @@ use serde_json::json;
 use watchword_api as api;
 use watchword_core::factor::{Algorithm, Generator};
 use watchword_core::id::DeviceId;
+use watchword_core::user::device::{Device, Oath};
 
 use crate::revocation::intent::{Cause, Intent, Scope};
 use crate::revocation::right::{Credential, Right, Secret};
@@ -69,18 +70,35 @@ pub(super) async fn sign_in(world: &mut World) -> Result<Intent> {
     tokens.retain(|(id, _)| state.device(*id).is_some_and(|device| device.user.is_some()));
     let (id, key) = world.pick(&tokens)?;
     let user = state.device(id).and_then(|device| device.user).expect("it has one");
-    let counter = world.judge.used[&key];
-    let passcode = Generator::new(key.as_bytes(), Algorithm::Sha1, 6).passcode(counter);
+    let generator = Generator::new(key.as_bytes(), Algorithm::Sha1, 6);
     let username = state.own_name(user).to_string();
-    let body = parse(json!({ "username": username, "credential": passcode, "client": "tunnel" }));
+    let login = |counter| {
+        let passcode = generator.passcode(counter);
+        let body = json!({ "username": username, "credential": passcode, "client": "tunnel" });
+        api::TryLogin { body: parse(body) }
+    };
+    let mut counter = world.judge.used[&key];
+    // A gap skips passcodes, so the user presses the button until the token has caught up.
+    if !state.closed_gaps().is_empty()
+        && let Some(Oath::Hotp(hotp)) = state.device(id).and_then(Device::oath)
+    {
+        counter = counter.max(hotp.next_counter);
+    }
+    if state.needs_two_passcodes(id) {
+        let first = world.perform(login(counter)).await?;
+        ensure!(first.outcome != api::TestOutcome::Accept, "one passcode ends a long gap");
+        counter += 1;
+    }
     let with = Credential::Token(key.clone());
     let right = Right::SignIn { user, application: "tunnel", with };
     let has_right = world.judge.rights().contains(&right);
-    let report = world.perform(api::TryLogin { body }).await?;
+    let report = world.perform(login(counter)).await?;
     let is_accepted = report.outcome == api::TestOutcome::Accept;
     ensure!(is_accepted == has_right, "{right:?} is {has_right}, but: {}", report.detail);
     // The passcode is used only after these entries.
     world.judge("sign_in", Intent::default()).await?;
-    world.judge.used.insert(key, counter + u64::from(is_accepted));
+    if is_accepted {
+        world.judge.used.insert(key, counter + 1);
+    }
     Ok(Intent::default())
 }

@@ -7,7 +7,8 @@ use watchword_core::time::Timestamp;
 
 use crate::harness::text;
 use crate::years::calendar::{DAY_MS, midnight_in, quarter};
-use crate::years::company::{ADMINISTRATOR, Company};
+use crate::years::company::{ADMINISTRATOR, Company, OWNER};
+use crate::years::file::AUDITOR;
 use crate::years::model::Figures;
 
 /// The audit log still has all of the fourth quarter before the present one.
@@ -65,7 +66,11 @@ async fn check_quarter(company: &mut Company, time: Timestamp) -> Result<()> {
         ensure!(names(listed) == granted, "{name} lists {listed:?}, not {granted:?}");
     }
     let administrators = names(&report.administrators);
-    ensure!(administrators == [ADMINISTRATOR], "{name} has the administrators {administrators:?}");
+    let mut appointed = vec![ADMINISTRATOR, AUDITOR, OWNER];
+    if ledger.auditor_left.is_some_and(|left| left <= period.start) {
+        appointed.retain(|it| *it != AUDITOR);
+    }
+    ensure!(administrators == appointed, "{name} has the administrators {administrators:?}");
     company.totals.reports += 1;
     Ok(())
 }

@@ -23,7 +23,7 @@ pub(super) async fn check(company: &mut Company) -> Result<()> {
         return Ok(());
     }
     company.totals.state_bytes = company.at.look(State::encode)?.len();
-    // After a restore without logs, the list of their segments takes over a year to fill again.
+    // The list of the logs' segments takes over a year to fill.
     let segments: Vec<_> = company.at.look(|state| state.history().segments().collect());
     let oldest_ms = segments.first().map_or(0, |(_, it)| clock::now().ms_since(it.since));
     ensure!(oldest_ms < u64::from(SETTLED_DAY) * DAY_MS, "the audit log does not expire");

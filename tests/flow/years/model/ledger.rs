@@ -14,6 +14,8 @@ pub(crate) struct Ledger {
     /// Who has got a bypass or a pass, as far as the audit log must know.
     pub(crate) bypasses: Vec<(Timestamp, String)>,
     pub(crate) passes: Vec<(Timestamp, String)>,
+    /// When the auditor was deleted. No namesake gets that role.
+    pub(crate) auditor_left: Option<Timestamp>,
 }
 
 /// The sign-ins of a period.

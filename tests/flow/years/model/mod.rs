@@ -22,8 +22,7 @@ use super::token::TokenKind;
 /// An index of [`Model::people`].
 pub(crate) type User = usize;
 
-/// What a backup would hold.
-#[derive(Clone)]
+/// What the node must know. No restore rolls it back.
 pub(crate) struct Model {
     /// Deleted users stay, so that an index keeps its meaning.
     pub(super) people: Vec<Person>,

@@ -13,6 +13,7 @@ use watchword_base::error_chain::chain;
 use watchword_base::random;
 use watchword_cluster::LogTail;
 use watchword_core::data_key::DataKeys;
+use watchword_core::mutant::Mutant;
 use watchword_core::sealed::Sealed;
 use watchword_keys::{KeyError, Owner, RecoveryKey};
 
@@ -154,11 +155,13 @@ impl Journal<'_> {
         let cluster = &self.writer.caller.cluster;
         // Before the state, which then has at least what this time promises.
         let complete_until = cluster.state_complete_until()?;
+        let log_end =
+            if Mutant::ShipUncommitted.is_active() { cluster.status().last_log } else { None };
         let target = self.tail.look(|index, state| {
             if !state.rules().backs_up_continuously {
                 return None;
             }
-            let position = Position::of(index, state);
+            let position = Position::of(log_end.unwrap_or(index), state);
             Some(Target {
                 mark: Mark { position, complete_until: complete_until.max(position.time) },
                 cluster: state.nodes().cluster().to_string(),
