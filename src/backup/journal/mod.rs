@@ -13,6 +13,8 @@
 //! without reading the file.
 
 mod encoder;
+#[cfg(test)]
+mod golden;
 mod reader;
 
 use std::sync::Arc;
