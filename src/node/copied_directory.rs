@@ -10,16 +10,22 @@ use watchword_base::clock;
 use watchword_base::file_identity::file_identity;
 use watchword_core::gap::{Gap, GapCause};
 use watchword_core::node::NodeId;
-use watchword_core::time::Timestamp;
+use watchword_keys::Keyring;
 
 use crate::NodeError;
 use crate::config::Config;
+use crate::recover::compare_with_backups;
 
 /// A file that holds its own identity, which no copy of it has.
 const ORIGIN: &str = "origin";
 
-/// Opens a long gap if the directory is a copy, and no other node could notice what it lacks.
-pub(crate) async fn close_gap(config: &Config, node: NodeId) -> Result<(), NodeError> {
+/// Opens a long gap if the directory is a copy, and no other node could notice what it lacks. Refuses a copy
+/// whose backups have more, and leaves it unchanged.
+pub(crate) async fn close_gap(
+    config: &Config,
+    node: NodeId,
+    keys: &Keyring,
+) -> Result<(), NodeError> {
     if !is_copy(config).map_err(failed(config))? {
         return Ok(());
     }
@@ -27,12 +33,14 @@ pub(crate) async fn close_gap(config: &Config, node: NodeId) -> Result<(), NodeE
     if !store.others.is_empty() {
         return Ok(());
     }
+    let mut doubts = Vec::new();
+    let last_known = compare_with_backups(config, keys, &store, &mut doubts).await?;
     let gap = Gap {
         cause: GapCause::CopiedDirectory,
-        last_known: Timestamp(0),
+        last_known,
         stopped_at: None,
         noticed: clock::now(),
-        doubts: Vec::new(),
+        doubts: doubts.into_iter().map(Into::into).collect(),
         source: config.data_dir.display().to_string().into(),
     };
     watchword_cluster::recover(&config.data_dir, node, gap).await?;

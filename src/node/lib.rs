@@ -322,7 +322,7 @@ impl Node {
         let (identity, keys) = identity(config).await?;
         check_cluster(config, &identity)?;
         if mode == Mode::Member {
-            copied_directory::close_gap(config, identity.node).await?;
+            copied_directory::close_gap(config, identity.node, &keys).await?;
         }
         let keys = Arc::new(keys);
         let held = keys.clone();

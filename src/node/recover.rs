@@ -144,7 +144,7 @@ fn check_no_rival(
 
 /// Refuses if the backup folder has changes that `store` lacks. Otherwise returns the time up to which the
 /// store is complete.
-async fn compare_with_backups(
+pub(crate) async fn compare_with_backups(
     config: &Config,
     keys: &Keyring,
     store: &SurvivingStore,
