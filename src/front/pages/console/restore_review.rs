@@ -180,6 +180,12 @@ fn other_changes(review: &RestoreReview, alerts: &[AlertView]) -> Card {
             "applications",
         ),
         row(
+            "Did you revoke a key for sign-ins, SCIM or a mirror?",
+            "These API keys are not on hold, so it works again.",
+            "View API keys".to_owned(),
+            "applications",
+        ),
+        row(
             "Did you end an exemption?",
             "It applies again. So does a grace period, also for users who enrolled during the gap.",
             counted(review.exemptions, "exemption", "exemptions"),
