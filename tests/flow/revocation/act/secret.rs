@@ -6,7 +6,7 @@ use serde_json::json;
 use watchword_api as api;
 use watchword_core::factor::{Algorithm, Generator};
 use watchword_core::id::DeviceId;
-use watchword_core::user::device::{Device, Oath};
+use watchword_core::user::device::Oath;
 
 use crate::revocation::intent::{Cause, Intent, Scope};
 use crate::revocation::right::{Credential, Right, Secret};
@@ -80,7 +80,7 @@ pub(super) async fn sign_in(world: &mut World) -> Result<Intent> {
     let mut counter = world.judge.used[&key];
     // A gap skips passcodes, so the user presses the button until the token has caught up.
     if !state.closed_gaps().is_empty()
-        && let Some(Oath::Hotp(hotp)) = state.device(id).and_then(Device::oath)
+        && let Some(Oath::Hotp(hotp)) = state.device(id).and_then(|device| device.oath())
     {
         counter = counter.max(hotp.next_counter);
     }
