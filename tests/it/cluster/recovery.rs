@@ -7,7 +7,6 @@ use std::process::Command;
 
 use watchword_radius::packet::Code;
 
-use crate::cluster::backup;
 use crate::harness::{Directory, KEY, Nas, Node, Process, Question, program, with_alice};
 
 #[test]

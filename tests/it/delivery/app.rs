@@ -15,7 +15,7 @@ use watchword_core::time::Timestamp;
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::Code;
 
-use crate::cluster::backup::{backup, passphrase};
+use crate::cluster::backup::backup;
 use crate::harness::chap::{MS_CHAP2_SUCCESS, question, response, said_here, value};
 use crate::harness::{
     Certificates, Directory, KEY, Nas, Node, Outcome, Process, Question, SECRET, code_of,
