@@ -52,6 +52,7 @@ use crate::user::activation::Activation;
 use crate::user::erasure::identity::{Identity, UndoneImport};
 use crate::user::first_method::InvitationRequests;
 use crate::user::import::UsedUp;
+use crate::user::name_index::FullName;
 use crate::user::restriction::UserRestrictions;
 use crate::user::unconfirmed::{FileDigest, Narrowing, Unconfirmed};
 use crate::web::EntraAccount;
@@ -280,6 +281,7 @@ layouts! { V6:
         10 => Exemption(ExemptionScope, UserExemption)
             where [times: "an administrator chooses the date", text],
         11 => EntraAccount(EntraAccount) where [text],
+        12 => Alias(FullName) where [text],
     }
 
     struct FormerToken {

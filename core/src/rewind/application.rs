@@ -9,8 +9,8 @@ use crate::campaign::Campaign;
 use crate::client::{
     AdfsClient, CONSOLE, Client, ClientCertificate, ClientKind, ClientPolicy, EntraClient,
     FirstFactor, LdapClient, OidcClient, OidcSecret, PORTAL, PreviousOidcSecret, PreviousSecret,
-    PrivacyIdeaClient, ProxyClient, RadiusClient, RadsecClient, Requirement, SamlClient, WebClient,
-    WebProtocol,
+    PrivacyIdeaClient, ProxyClient, RadiusClient, RadsecClient, Requirement, SamlClient, Source,
+    WebClient, WebProtocol,
 };
 use crate::command::delete_application;
 use crate::id::ClientId;
@@ -56,7 +56,9 @@ fn narrow_client(rewind: &mut Rewind, id: ClientId) {
         None if rewind.state.source_of_client(id).is_some() => Some(earlier.clone()),
         None => None,
     };
-    let Some(narrowed) = narrowed else {
+    // Without its record, a built-in application would have the default policy.
+    let is_built_in = [CONSOLE, PORTAL].contains(&id);
+    let Some(narrowed) = narrowed.or_else(|| is_built_in.then(|| earlier.clone())) else {
         delete_application(&mut rewind.state, rewind.at, id);
         rewind.state.withheld.clients.insert(id, Arc::new(earlier));
         rewind.withheld.push(Withheld::Application(id));
@@ -111,7 +113,7 @@ fn stricter_client(rewind: &Rewind, earlier: &Client, last: &Client) -> Option<C
     let old_server = old.old_server.zip(new.old_server);
     let old_server = old_server.filter(|(old, new)| old.directory == new.directory);
     let mut policy = ClientPolicy {
-        first_factor: stricter_first_factor(&old.first_factor, &new.first_factor),
+        first_factor: stricter_first_factor(rewind, &old.first_factor, &new.first_factor)?,
         number_matching: old.number_matching || new.number_matching,
         passkey_alone: old.passkey_alone && new.passkey_alone,
         old_server: old_server.map(|(old, new)| if new.until < old.until { new } else { old }),
@@ -127,13 +129,27 @@ fn stricter_client(rewind: &Rewind, earlier: &Client, last: &Client) -> Option<C
     Some(Client { policy, kind, ..earlier.clone() })
 }
 
-fn stricter_first_factor(earlier: &FirstFactor, last: &FirstFactor) -> FirstFactor {
-    if let (FirstFactor::Sources(old), FirstFactor::Sources(new)) = (earlier, last)
-        && let Some(both) = non_empty(common(old, new))
-    {
-        return FirstFactor::Sources(both);
+/// `None`: no list of sources accepts only the passwords that both accept.
+fn stricter_first_factor(
+    rewind: &Rewind,
+    earlier: &FirstFactor,
+    last: &FirstFactor,
+) -> Option<FirstFactor> {
+    use FirstFactor::{Sources, UserSource};
+    match (earlier, last) {
+        (_, FirstFactor::None) | (UserSource(_), UserSource(_)) => Some(earlier.clone()),
+        (FirstFactor::None, UserSource(_)) => Some(UserSource(rewind.state.user_sources())),
+        (FirstFactor::None, Sources(new)) => {
+            let directories = rewind.state.directories().map(|(id, _)| Source::Directory(id));
+            let known: Vec<_> = directories.chain([Source::Local]).collect();
+            non_empty(common(new, &known)).map(Sources)
+        }
+        (Sources(old), Sources(new)) => non_empty(common(old, new)).map(Sources),
+        // With one source, the two kinds mean the same.
+        (Sources(old), UserSource(new)) | (UserSource(old), Sources(new)) => {
+            (old == new && old.len() == 1).then(|| earlier.clone())
+        }
     }
-    earlier.clone()
 }
 
 fn stricter_kind(rewind: &Rewind, earlier: &ClientKind, last: &ClientKind) -> Option<ClientKind> {

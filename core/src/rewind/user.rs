@@ -7,13 +7,14 @@ use super::{Rewind, UserLoss, Withheld, common, first_end, group, method, right}
 use crate::command::{ChangeUser, UserChange, delete_account};
 use crate::id::{GroupId, UserId};
 use crate::login::lockout::Lockout;
+use crate::state::State;
 use crate::sync::SourceLink;
 use crate::time::Timestamp;
 use crate::user::naming::application::{Reservation, digest};
 use crate::user::{Block, User};
 
 /// Without any PIN, the token alone would be enough.
-const PIN_REASON: &str = "the PIN was changed after the restored time; set a new PIN, then unblock";
+const PIN_REASON: &str = "the PIN was set after the restored time; set a new PIN, then unblock";
 
 pub(super) fn narrow(rewind: &mut Rewind) {
     let strict = group::strict_groups(rewind);
@@ -48,6 +49,7 @@ fn narrow_user(
         return Vec::new();
     }
     keep_guesses(rewind, id);
+    losses.extend(narrow_aliases(&mut rewind.state, id, last_user));
     losses.extend(group::narrow_memberships(rewind, id, last_user, strict));
     losses.extend(right::narrow_user(rewind, id));
     if rewind.last.user(id).is_none() {
@@ -127,13 +129,31 @@ fn narrow_credentials(user: &mut User, last: &User, now: Timestamp) -> Vec<UserL
         }
     }
     // Removing a PIN is a widening, so then the earlier one stays.
-    if user.pin.as_ref().zip(last.pin.as_ref()).is_some_and(|(a, b)| a.revision != b.revision) {
+    let earlier_revision = user.pin.as_ref().map(|pin| pin.revision);
+    if last.pin.as_ref().is_some_and(|pin| Some(pin.revision) != earlier_revision) {
         user.pin = None;
         let reason = PIN_REASON.into();
         user.block =
             Some(Box::new(Block { reason, by: "restore".into(), since: now, until: None }));
         losses.push(UserLoss::Pin);
     }
+    losses
+}
+
+/// An application may have an account under an alias. A synced user gets aliases from the source.
+fn narrow_aliases(state: &mut State, id: UserId, last: &User) -> Vec<UserLoss> {
+    let Some(user) = state.user(id).filter(|user| user.link.is_none()).cloned() else {
+        return Vec::new();
+    };
+    let mut losses = Vec::new();
+    for alias in user.aliases() {
+        let is_kept = last.name == alias.to_user_name() || last.aliases().any(|it| it == alias);
+        // The only name that tells the user from a namesake must stay.
+        if !is_kept && state.take_name(id, alias).is_ok() {
+            losses.push(UserLoss::Alias(alias.clone()));
+        }
+    }
+    state.remember_lost_names(id, &user);
     losses
 }
 

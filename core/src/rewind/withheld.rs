@@ -13,6 +13,7 @@ use crate::settings::Value;
 use crate::state::State;
 use crate::sync::SourceLink;
 use crate::time::Timestamp;
+use crate::user::name_index::FullName;
 use crate::web::EntraAccount;
 
 /// The user whom an item concerns, if any, and its number, which no other item has.
@@ -58,7 +59,7 @@ pub enum UserLoss {
     EndDate(Option<Timestamp>),
     /// The password was replaced or removed. It does not come back.
     Password,
-    /// The PIN was replaced. It does not come back.
+    /// The PIN was set or replaced. It does not come back.
     Pin,
     /// A method was revoked, or a hardware token taken away.
     Method(DeviceId),
@@ -72,6 +73,8 @@ pub enum UserLoss {
     Exemption(ExemptionScope, UserExemption),
     /// The link to an account in Entra was removed.
     EntraAccount(EntraAccount),
+    /// An alias was removed.
+    Alias(FullName),
 }
 
 /// All that is withheld. Revoked methods lie among the devices of deleted users, so that their keys follow a

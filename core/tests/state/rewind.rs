@@ -4,9 +4,9 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use watchword_core::client::{ClientPolicy, FirstFactor, SecondFactor};
 use watchword_core::command::{
-    AddClient, AddDevice, AddGroup, DeleteUser, EditClient, ErasePerson, NewDevice, NoteExposure,
-    PutClient, Reinstate, Reseal, ResealedSecret, RetireKeys, RevokeDevice, ScheduleBackups,
-    StopBackups,
+    AddClient, AddDevice, AddGroup, ChangeNames, DeleteUser, EditClient, ErasePerson, NewDevice,
+    NoteExposure, PutClient, Reinstate, Reseal, ResealedSecret, RetireKeys, RevokeDevice,
+    ScheduleBackups, StopBackups,
 };
 use watchword_core::data_key::Secret;
 use watchword_core::exposure::ExposedSecret;
@@ -18,6 +18,7 @@ use watchword_core::login::attempt::Verdict;
 use watchword_core::rewind::{UserLoss, Withheld};
 use watchword_core::sealed::Sealed;
 use watchword_core::user::device::Kind;
+use watchword_core::user::name_index::FullName;
 use watchword_core::{Applied, State};
 
 use crate::access::revocation::{edit, root};
@@ -134,16 +135,56 @@ fn erasure_during_the_review_removes_what_is_withheld() {
 }
 
 #[test]
-fn replaced_pin_works_in_neither_version_and_the_token_alone_is_not_enough() {
-    let mut replica = Replica::with_alice();
+fn later_pin_works_in_neither_version_and_the_token_alone_is_not_enough() {
     let set_pin =
         |it: &mut Replica| it.change(&root(), edit(1, |it| it.pin = Some(Some(new_pin()))));
-    set_pin(&mut replica);
-    replica.rewind_after(set_pin);
+    for had_pin in [true, false] {
+        let mut replica = Replica::with_alice();
+        if had_pin {
+            set_pin(&mut replica);
+        }
+        replica.rewind_after(set_pin);
+        replica.reinstate_all();
+        assert_eq!(withheld(&replica.state), [alice_lost(UserLoss::Pin)]);
+        assert!(replica.state.user(user_id(1)).expect("alice").pin.is_none());
+        assert!(!accepts(&mut replica, 1, 0));
+    }
+}
+
+#[test]
+fn password_is_required_if_either_version_requires_it() {
+    let with = |first_factor: &FirstFactor| {
+        put_client(1, "vpn", "10.0.0.0/8", policy(first_factor.clone(), true))
+    };
+    let user_source = FirstFactor::UserSource(State::default().user_sources());
+    let all = [FirstFactor::None, FirstFactor::local(), user_source];
+    for earlier in &all {
+        for last in all.iter().filter(|last| *last != earlier) {
+            let mut replica = Replica::default();
+            replica.change(&root(), AddClient(with(earlier)));
+            replica.rewind_after(|it| it.change(&root(), EditClient(with(last))));
+            let first_factor = |it: &Replica| {
+                it.state.client(client_id(1)).expect("the application").policy.first_factor.clone()
+            };
+            assert_ne!(first_factor(&replica), FirstFactor::None, "{earlier:?}, {last:?}");
+            replica.reinstate_all();
+            assert_eq!(first_factor(&replica), *earlier);
+        }
+    }
+}
+
+#[test]
+fn removed_alias_stays_removed_until_it_is_reinstated() {
+    let mut replica = Replica::with_alice();
+    let alias = FullName::canonical("root").expect("a name");
+    let names = |add, remove| ChangeNames { user: user_id(1), add, remove };
+    let aliases = |it: &Replica| it.state.user(user_id(1)).expect("alice").aliases().count();
+    replica.change(&root(), names(vec![alias.clone()], vec![]));
+    replica.rewind_after(|it| it.change(&root(), names(vec![], vec![alias.clone()])));
+    assert_eq!(withheld(&replica.state), [alice_lost(UserLoss::Alias(alias))]);
+    assert_eq!(aliases(&replica), 0);
     replica.reinstate_all();
-    assert_eq!(withheld(&replica.state), [alice_lost(UserLoss::Pin)]);
-    assert!(replica.state.user(user_id(1)).expect("alice").pin.is_none());
-    assert!(!accepts(&mut replica, 1, 0));
+    assert_eq!(aliases(&replica), 1);
 }
 
 #[test]

@@ -42,8 +42,10 @@ state_words! {
         BlockedUser = "blocked_user",
         /// A method, a hardware token or the link to an Entra account was removed.
         Method = "method",
-        /// A password or PIN was replaced. It must be set again.
+        /// A password was replaced, or a PIN set. It must be set again.
         Password = "password",
+        /// An alias was removed.
+        Alias = "alias",
         /// A user was removed from a group, or added to a stricter one.
         Membership = "membership",
         /// A role was removed from a user or group, or lost permissions.
@@ -122,12 +124,13 @@ pub struct FailedReinstatement {
 
 impl RevocationKind {
     /// All kinds, each with its name for people.
-    pub const ALL: [(Self, &str); 11] = [
+    pub const ALL: [(Self, &str); 12] = [
         (Self::DeletedUser, "Deleted users"),
         (Self::DisabledUser, "Disabled users"),
         (Self::BlockedUser, "Blocked users"),
         (Self::Method, "Methods"),
         (Self::Password, "Passwords and PINs"),
+        (Self::Alias, "Aliases"),
         (Self::Membership, "Group memberships"),
         (Self::Role, "Roles"),
         (Self::Exemption, "Exemptions"),

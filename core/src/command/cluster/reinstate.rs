@@ -10,7 +10,7 @@ use crate::campaign::Campaign;
 use crate::client::{Client, ClientKind, SharedPolicy, WebProtocol};
 use crate::command::audit::{Audited, Subject, Target};
 use crate::command::{
-    AddClient, Apply, ChangeSettings, ChangeUser, Countable, EditClient, ExemptUser,
+    AddClient, Apply, ChangeNames, ChangeSettings, ChangeUser, Countable, EditClient, ExemptUser,
     GrantGroupRoles, GrantRoles, Moment, PutCampaign, PutClient, PutPolicy, PutRole, Refusal,
     RestoreUser, SetEntraLink, UserChange, check_count, delete_account,
 };
@@ -121,6 +121,9 @@ fn give_back_to(
         }
         UserLoss::EntraAccount(account) => {
             SetEntraLink { user, account, is_linked: true }.apply(state, at)
+        }
+        UserLoss::Alias(name) => {
+            ChangeNames { user, add: vec![name], remove: Vec::new() }.apply(state, at)
         }
     }
 }

@@ -23,7 +23,7 @@ fn wording(state: &State, item: &Withheld) -> Wording {
         Withheld::Application(id) => of(
             Kind::Application,
             client_name(state, *id),
-            "Application deleted, or its secret, addresses or groups replaced",
+            "Application deleted, or its secret, addresses, groups or password sources replaced",
         ),
         Withheld::ApplicationRules(id, _) => {
             of(Kind::Policy, client_name(state, *id), "Application tightened")
@@ -65,10 +65,11 @@ fn user_wording(state: &State, loss: &UserLoss) -> (Kind, String) {
         UserLoss::Blocked(_) => (Kind::BlockedUser, "User blocked".to_owned()),
         UserLoss::Password => (Kind::Password, "Password replaced; set a new one".to_owned()),
         UserLoss::Pin => {
-            (Kind::Password, "PIN replaced; set a new one, and unblock the user".to_owned())
+            (Kind::Password, "PIN set or replaced; set a new one, and unblock the user".to_owned())
         }
         UserLoss::Method(id) => (Kind::Method, method_removal(state, *id)),
         UserLoss::EntraAccount(_) => (Kind::Method, "Entra account unlinked".to_owned()),
+        UserLoss::Alias(name) => (Kind::Alias, format!("Alias {name} removed")),
         UserLoss::Membership(id) => {
             (Kind::Membership, format!("Removed from group {}", group_name(state, *id)))
         }
