@@ -62,13 +62,15 @@ impl State {
         }
         let new = Node::new(address.clone(), public_key.clone(), now);
         state.nodes.nodes.insert(*node, Arc::new(new));
+        let ended_epoch = state.nodes.epoch;
         // By the clock, so that the later of two restores from the same files has the higher epoch.
-        let leap = state.nodes.epoch.max(*epoch_seen).saturating_add(EPOCH_LEAP);
+        let leap = ended_epoch.max(*epoch_seen).saturating_add(EPOCH_LEAP);
         if !Mutant::KeepEpoch.is_active() {
             state.nodes.epoch = leap.max(now.seconds());
         }
         if !Mutant::OmitGap.is_active() {
-            state.close_gap(gap, Moment { index, now, stamped: gap.noticed, issuer: None });
+            let at = Moment { index, now, stamped: gap.noticed, issuer: None };
+            state.close_gap(gap, ended_epoch, at);
         }
         state.time = now;
         let spread_ms = state.clock_spread_ms();

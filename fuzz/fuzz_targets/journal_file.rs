@@ -61,9 +61,10 @@ fn fitting(bytes: &[u8]) -> Vec<u8> {
     let mut fitting = bytes.to_vec();
     let mut at: usize = bytes.split_inclusive(|&byte| byte == b'\n').take(2).map(<[u8]>::len).sum();
     while let Some(length) = bytes[at..].first_chunk::<4>() {
-        let end = at + 8 + u32::from_be_bytes(*length) as usize;
-        let Some(sealed) = bytes.get(at + 8..end) else { break };
-        fitting[at + 4..at + 8].copy_from_slice(&crc32fast::hash(sealed).to_be_bytes());
+        let end = at + 12 + u32::from_be_bytes(*length) as usize;
+        let Some(sealed) = bytes.get(at + 12..end) else { break };
+        fitting[at + 4..at + 8].copy_from_slice(&length.map(|byte| !byte));
+        fitting[at + 8..at + 12].copy_from_slice(&crc32fast::hash(sealed).to_be_bytes());
         at = end;
     }
     fitting

@@ -30,7 +30,7 @@ pub struct Inventory {
     pub bases: Vec<FoundBase>,
     pub(crate) journals: Vec<FoundJournal>,
     wrapped_keys: Vec<PathBuf>,
-    /// Files with a node's name for them, but without a header.
+    /// Files with a node's name for them, but without the header that fits it.
     unrecognised: Vec<(PathBuf, FileName)>,
 }
 
@@ -68,6 +68,7 @@ pub(crate) struct OpenJournal {
 
 pub(crate) struct UnusableFile {
     pub(crate) path: PathBuf,
+    pub(crate) node: NodeId,
     pub(crate) created: Timestamp,
     pub(crate) error: JournalError,
 }
@@ -132,7 +133,10 @@ impl Inventory {
         }
         let cluster = found.cluster.clone();
         found.bases.retain(|base| base.header.cluster == cluster);
-        found.journals.retain(|journal| journal.header.cluster == cluster);
+        for other in found.journals.extract_if(.., |journal| journal.header.cluster != cluster) {
+            // A name has only the beginning of the id.
+            found.unrecognised.extend(name_of(&other.path).map(|name| (other.path, name)));
+        }
         found.unrecognised.retain(|(_, name)| name.is_of(&cluster));
         if found.bases.is_empty() {
             return Err(RestoreError::Empty(listed(paths)));
@@ -205,6 +209,7 @@ impl Inventory {
         unusable.extend(locked.into_iter().map(|file| file.unusable(JournalError::OtherKey)));
         unusable.extend(self.unrecognised.iter().map(|(path, name)| UnusableFile {
             path: path.clone(),
+            node: name.node,
             created: name.created,
             error: JournalError::Damaged(0),
         }));
@@ -251,6 +256,7 @@ impl Inventory {
         }
         if let Ok(header) =
             File::open(&path).map_err(JournalError::Io).and_then(journal::read_header)
+            && name_of(&path).is_none_or(|name| name == header.file_name())
         {
             return self.journals.push(FoundJournal { path, header });
         }
@@ -283,8 +289,8 @@ impl Inventory {
 
 impl FoundJournal {
     fn unusable(self, error: JournalError) -> UnusableFile {
-        let created = parse_rfc3339(&self.header.created).unwrap_or_default();
-        UnusableFile { path: self.path, created, error }
+        let created = self.header.file_name().created;
+        UnusableFile { path: self.path, node: self.header.node, created, error }
     }
 }
 

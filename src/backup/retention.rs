@@ -8,7 +8,7 @@ use watchword_core::time::Timestamp;
 use crate::{FileKind, FileName, ListedFile};
 
 /// No journal is written for longer than this.
-const JOURNAL_MS_MAX: u64 = 2 * 60 * 60 * 1000;
+pub(crate) const JOURNAL_MS_MAX: u64 = 2 * 60 * 60 * 1000;
 
 /// How long files stay.
 #[derive(Clone, Copy, Debug)]

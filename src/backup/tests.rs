@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use proptest::prelude::*;
 use tempfile::TempDir;
 use watchword_base::clock::rfc3339;
-use watchword_core::command::{ChangeSettings, EnableFeature, Recover, SignHistory};
+use watchword_core::command::{ChangeSettings, CloseGap, EnableFeature, Recover, SignHistory};
 use watchword_core::format::{FEATURE_LEVEL, Format};
+use watchword_core::gap::{Gap, GapCause};
 use watchword_core::history::record::SignedDigest;
 use watchword_core::time::Timestamp;
 use watchword_core::{Command, Entry, State};
@@ -65,6 +66,22 @@ impl Log {
         self.states.push(state);
     }
 
+    /// Continues alone, with a gap that ends two seconds after the last entry.
+    fn recover(&mut self, is_long: bool) {
+        let last_known = self.states.last().expect("a state").time();
+        let noticed = last_known.plus_ms(2000);
+        let gap = Gap {
+            cause: GapCause::Restore,
+            last_known,
+            stopped_at: (!is_long).then_some(noticed),
+            noticed,
+            doubts: Vec::new(),
+            source: "a test".into(),
+        };
+        self.add(Recover { node: 1 }.into());
+        self.add(CloseGap { node: 1, gap }.into());
+    }
+
     fn branch_at(&self, index: usize) -> Self {
         let mut branch = self.clone();
         branch.entries.truncate(index + 1);
@@ -115,8 +132,7 @@ impl Log {
             encoder.add_entries(from as u64 + 1, batch.iter().map(Vec::as_slice)).expect("sealed");
             encoder.add_mark(self.mark(to)).expect("sealed");
         }
-        let name = FileName::new(FileKind::Journal(number), &self.cluster, node, created);
-        self.write(folder, name, &encoder.take())
+        self.write(folder, header.file_name(), &encoder.take())
     }
 
     fn write(&self, folder: &Path, name: FileName, bytes: &[u8]) -> PathBuf {
@@ -209,17 +225,56 @@ fn other_branch_of_another_node_is_a_doubt() {
 }
 
 #[test]
-fn replay_follows_the_node_that_was_recovered() {
-    let (lost, dir) = (Log::with(12), folder());
-    let mut log = lost.branch_at(5);
+fn replay_follows_a_recovery_and_names_what_that_has_lost() {
+    // The last entry of the other node, the length of the gap, and the doubts and notes.
+    for (last, is_long, expected) in
+        [(5, false, (0, 0)), (6, false, (1, 0)), (6, true, (0, 1)), (12, true, (1, 0))]
+    {
+        let (lost, dir) = (Log::with(12), folder());
+        let mut log = lost.branch_at(5);
+        log.recover(is_long);
+        log.grow(9, 1);
+        log.base(dir.path(), 1, 2);
+        log.journal(dir.path(), 1, &[0, 5]);
+        log.journal(dir.path(), 1, &[5, 16]);
+        lost.journal(dir.path(), 2, &[0, 4, last]);
+        let replayed = log.restore(&[dir.path()]);
+        assert_eq!(replayed.index, 16);
+        assert_eq!((replayed.doubts.len(), replayed.notes.len()), expected, "{last}, {is_long}");
+    }
+}
+
+#[test]
+fn epoch_that_the_state_never_had_is_a_doubt() {
+    let (first, dir) = (Log::with(5), folder());
+    let mut log = first.clone();
+    // The gap then ends an epoch that `first` never had.
     log.add(Recover { node: 1 }.into());
-    log.grow(9, 1);
-    log.base(dir.path(), 1, 2);
-    log.journal(dir.path(), 1, &[0, 5]);
-    log.journal(dir.path(), 1, &[5, 15]);
-    lost.journal(dir.path(), 2, &[0, 4, 12]);
-    let replayed = log.restore(&[dir.path()]);
-    assert_eq!((replayed.index, replayed.doubts), (15, vec![]));
+    log.recover(false);
+    log.grow(9, 2);
+    log.base(dir.path(), 1, 12);
+    log.journal(dir.path(), 1, &[12, 17]);
+    first.journal(dir.path(), 2, &[3, 5]);
+    assert_eq!(log.restore(&[dir.path()]).doubts.len(), 1);
+}
+
+#[test]
+fn no_flipped_bit_loses_entries_silently() {
+    let (log, dir) = (Log::with(9), folder());
+    log.base(dir.path(), 1, 4);
+    log.journal(dir.path(), 1, &[0, 2]);
+    let path = log.journal(dir.path(), 1, &[2, 5, 7, 9]);
+    let mut torn = fs::read(&path).expect("read");
+    torn.truncate(torn.len() - 3);
+    fs::write(&path, &torn).expect("written");
+    let whole = log.restore(&[dir.path()]).index;
+    for at in 0..torn.len() {
+        let mut flipped = torn.clone();
+        flipped[at] ^= 1 << (at % 8);
+        fs::write(&path, flipped).expect("written");
+        let replayed = log.restore(&[dir.path()]);
+        assert!(replayed.index == whole || !replayed.doubts.is_empty(), "byte {at}");
+    }
 }
 
 #[test]

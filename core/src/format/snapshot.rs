@@ -163,7 +163,7 @@ parts! { |state, side|
     6.. => unconfirmed;
     6.. in state.backups => was_stopped;
     6.. in state.gap_state => closed where [times: GapState::correct_time, text], unconfirmed;
-    6.. in state.gap_state => decider, first_attempt, unsynced_tokens;
+    6.. in state.gap_state => ended_epochs, decider, first_attempt, unsynced_tokens;
     6.. in state.gap_state => totp_fence where [times: State::lower_totp_fence];
     6.. in state.gap_state => review where [times: GapState::correct_time];
 

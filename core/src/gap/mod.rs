@@ -67,6 +67,8 @@ pub enum GapCause {
 pub(crate) struct GapState {
     /// The oldest first.
     pub(crate) closed: Arc<[Gap]>,
+    /// The epoch that each of them has ended.
+    pub(crate) ended_epochs: Arc<[u64]>,
     /// How many of the latest gaps no stamped entry has followed yet.
     pub(crate) unconfirmed: u64,
     /// What challenges and tickets name in place of the cluster's id, which a gap does not change.
@@ -156,8 +158,14 @@ impl State {
         &self.gap_state.closed
     }
 
+    /// The gap that has ended `epoch`. `None`: that is the present one, or one of another branch.
+    pub fn gap_after_epoch(&self, epoch: u64) -> Option<&Gap> {
+        let place = self.gap_state.ended_epochs.iter().position(|ended| *ended == epoch)?;
+        self.gap_state.closed.get(place)
+    }
+
     /// Sees to it that nothing counts twice across `gap`, and opens a review if it is long.
-    pub(crate) fn close_gap(&mut self, gap: &Gap, at: Moment) {
+    pub(crate) fn close_gap(&mut self, gap: &Gap, ended_epoch: u64, at: Moment) {
         let known = gap.last_known..gap.period().end.min(at.now).max(gap.last_known);
         self.fence_totp(known.end);
         self.totals.note_gap(known);
@@ -180,6 +188,7 @@ impl State {
         }
         let gaps = &mut self.gap_state;
         gaps.closed = gaps.closed.iter().chain([gap]).cloned().collect();
+        gaps.ended_epochs = gaps.ended_epochs.iter().copied().chain([ended_epoch]).collect();
         gaps.unconfirmed += 1;
         let node = self.nodes.present().next().map_or(FOUNDER, |(id, _)| id);
         self.add_record(Record::Event(Box::new(Event {

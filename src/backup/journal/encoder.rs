@@ -71,7 +71,9 @@ impl Encoder {
         let offset = self.offset + self.pending.len() as u64;
         let sealed = self.key.0.seal(place(&self.file, offset), frame)?;
         let sealed = sealed.as_bytes();
-        self.pending.extend(length_of(sealed)?);
+        let length = length_of(sealed)?;
+        self.pending.extend(length);
+        self.pending.extend(length.map(|byte| !byte));
         self.pending.extend(crc32fast::hash(sealed).to_be_bytes());
         self.pending.extend_from_slice(sealed);
         Ok(())

@@ -2,10 +2,10 @@
 //!
 //! ```text
 //! watchword journal 1
-//! {"cluster": …}                 the header: one line of JSON, in the clear
-//! length, CRC-32, sealed bytes   a frame with the keys
-//! length, CRC-32, sealed bytes   a mark: where the file begins
-//! …                              batches: any number of frames with entries, then a mark
+//! {"cluster": …}                          the header: one line of JSON, in the clear
+//! length, !length, CRC-32, sealed bytes   a frame with the keys
+//! length, !length, CRC-32, sealed bytes   a mark: where the file begins
+//! …                                       batches: any number of frames with entries, then a mark
 //! ```
 //!
 //! Each frame is sealed for its offset in this very file, so none can be moved, exchanged or left out. Only
@@ -22,6 +22,7 @@ use std::sync::Arc;
 pub use encoder::Encoder;
 pub use reader::{Frame, JournalError, JournalSpan, Reader, read_header, spans};
 use serde::{Deserialize, Serialize};
+use watchword_base::clock::parse_rfc3339;
 use watchword_core::State;
 use watchword_core::history::Digest;
 use watchword_core::node::NodeId;
@@ -30,13 +31,16 @@ use watchword_core::time::Timestamp;
 use watchword_keys::{KeyError, Owner, PassphraseKey, RecoveryKey};
 use zeroize::Zeroizing;
 
+use crate::{FileKind, FileName};
+
 const MAGIC: &str = "watchword journal 1\n";
 /// The first byte of each kind of frame.
 const KEYS: u8 = 0;
 const ENTRIES: u8 = 1;
 const MARK: u8 = 2;
-/// A length and a checksum.
-const FRAME_HEAD_BYTES: u64 = 8;
+/// A length, its complement and a checksum. Without the complement, a damaged length would look like an end
+/// that was cut off.
+const FRAME_HEAD_BYTES: u64 = 12;
 
 /// The header of a journal, which is not encrypted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,6 +54,14 @@ pub struct JournalHeader {
     pub created: String,
     /// The random number in its name, which its copies share.
     pub number: u32,
+}
+
+impl JournalHeader {
+    /// The name that its node gives the file.
+    pub fn file_name(&self) -> FileName {
+        let created = parse_rfc3339(&self.created).unwrap_or_default();
+        FileName::new(FileKind::Journal(self.number), &self.cluster, self.node, created)
+    }
 }
 
 /// The keys that a restore needs for the entries of a file.

@@ -16,7 +16,7 @@ use crate::{FileName, Folder, ListedFile};
 
 const HEADER_BYTES_MAX: u64 = 1024;
 /// Far more than a writer puts into a frame.
-const FRAME_BYTES_MAX: u64 = 32 * 1024 * 1024;
+const FRAME_BYTES_MAX: u32 = 32 * 1024 * 1024;
 const MARK_FRAME_BYTES: u64 = FRAME_HEAD_BYTES + (SEAL_OVERHEAD_BYTES + 1 + Mark::BYTES) as u64;
 
 /// Why a journal cannot be read any further.
@@ -73,6 +73,13 @@ pub struct JournalSpan {
     pub end: Mark,
     /// The offset of a damaged frame, if the end was found by reading up to one.
     pub damaged_at: Option<u64>,
+}
+
+impl JournalSpan {
+    /// Whether the journal has more than marks.
+    pub fn has_entries(&self) -> bool {
+        self.start.position.index < self.end.position.index
+    }
 }
 
 /// An open journal.
@@ -216,22 +223,20 @@ impl<R: Read + Seek> Reader<R> {
         let Some(left) = self.length.checked_sub(self.offset + FRAME_HEAD_BYTES) else {
             return Ok(None);
         };
-        let length = u64::from(self.read_number()?);
+        let length = self.read_number()?;
+        let complement = self.read_number()?;
         let checksum = self.read_number()?;
-        if length > FRAME_BYTES_MAX {
-            return Err(JournalError::Damaged(self.offset));
+        if length != !complement || length > FRAME_BYTES_MAX {
+            return self.end_if_torn(left);
         }
+        let length = u64::from(length);
         if length > left {
             return Ok(None);
         }
         let mut sealed = Vec::with_capacity(length as usize);
         self.input.by_ref().take(length).read_to_end(&mut sealed)?;
-        if length == 0 || crc32fast::hash(&sealed) != checksum {
-            // After a power cut, a file may be longer than what has reached the disk.
-            if self.has_only_zeros(left - length)? {
-                return Ok(None);
-            }
-            return Err(JournalError::Damaged(self.offset));
+        if crc32fast::hash(&sealed) != checksum {
+            return self.end_if_torn(left - length);
         }
         self.offset += FRAME_HEAD_BYTES + length;
         Ok(Some(sealed))
@@ -243,13 +248,15 @@ impl<R: Read + Seek> Reader<R> {
         Ok(u32::from_be_bytes(bytes))
     }
 
-    fn has_only_zeros(&mut self, length: u64) -> io::Result<bool> {
-        for byte in self.input.by_ref().take(length).bytes() {
+    /// After a power cut, a file may be longer than what has reached the disk. Then the bytes that are `left`
+    /// after a damaged frame are zeros.
+    fn end_if_torn(&mut self, left: u64) -> Result<Option<Vec<u8>>, JournalError> {
+        for byte in self.input.by_ref().take(left).bytes() {
             if byte? != 0 {
-                return Ok(false);
+                return Err(JournalError::Damaged(self.offset));
             }
         }
-        Ok(true)
+        Ok(None)
     }
 }
 

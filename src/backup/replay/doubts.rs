@@ -1,13 +1,15 @@
 //! Compares the end of a replay with what the other files claim.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use watchword_base::clock::rfc3339;
 
 use super::Replayed;
 use crate::backup_file::BackupError;
-use crate::inventory::OpenJournal;
+use crate::inventory::{OpenJournal, UnusableFile};
 use crate::journal::{JournalError, Position};
+use crate::retention::JOURNAL_MS_MAX;
 use crate::{Backups, FoundBase, RestoreError};
 
 /// Adds the doubts about `replayed`. `skipped` are the later bases that did not open.
@@ -34,9 +36,10 @@ pub(super) fn add(
     for file in &backups.unusable {
         let problem = format!("{}: {}", file.path.display(), file.error);
         let is_locked = matches!(file.error, JournalError::OtherKey);
-        if file.created.seconds() >= replayed.complete_until.seconds() {
+        let is_later = file.created.seconds() >= replayed.complete_until.seconds();
+        if is_later || may_have_more(file, &backups.journals, replayed) {
             replayed.doubts.push(problem);
-            if is_locked {
+            if is_later && is_locked {
                 replayed.locked.get_or_insert_with(|| file.path.clone());
             }
         } else if !is_locked {
@@ -45,16 +48,46 @@ pub(super) fn add(
     }
     replayed.doubts.extend(unreached(&backups.journals, reached));
     replayed.doubts.extend(fork(&backups.journals, reached.epoch));
+    add_abandoned(&backups.journals, replayed);
     // Several folders may have copies of one file.
     replayed.notes.dedup();
 }
 
+/// Whether an unusable `file` may reach beyond the replay, because its node has not gone on to another.
+fn may_have_more(file: &UnusableFile, journals: &[OpenJournal], replayed: &Replayed) -> bool {
+    let is_successor = |journal: &OpenJournal| {
+        let name = journal.file.header.file_name();
+        name.node == file.node && name.created > file.created
+    };
+    file.created.plus_ms(JOURNAL_MS_MAX) >= replayed.complete_until
+        && !journals.iter().any(is_successor)
+}
+
+/// Adds the journals of earlier epochs with entries that the state does not descend from. Each epoch counts
+/// once. A long gap has warned of such entries already.
+fn add_abandoned(journals: &[OpenJournal], replayed: &mut Replayed) {
+    let mut with_entries: Vec<_> = journals.iter().filter(|it| it.span.has_entries()).collect();
+    with_entries.sort_by_key(|it| (it.span.end.position.epoch, it.span.end.position.time));
+    let latest: BTreeMap<_, _> =
+        with_entries.into_iter().map(|it| (it.span.end.position.epoch, it)).collect();
+    for (&epoch, journal) in latest.range(..replayed.state.nodes().epoch()) {
+        let time = journal.span.end.position.time;
+        let problem = format!(
+            "{} has changes up to {} that another restore or recovery has lost",
+            journal.file.path.display(),
+            rfc3339(time)
+        );
+        match replayed.state.gap_after_epoch(epoch) {
+            Some(gap) if time <= gap.last_known => {}
+            Some(gap) if gap.is_long() && time <= gap.period().end => replayed.notes.push(problem),
+            Some(_) | None => replayed.doubts.push(problem),
+        }
+    }
+}
+
 /// A journal that has more than the replay could use.
 fn unreached(journals: &[OpenJournal], reached: Position) -> Option<String> {
-    let is_later = |journal: &&OpenJournal| {
-        let end = journal.span.end.position;
-        end.is_after(&reached) || (end.epoch < reached.epoch && end.time > reached.time)
-    };
+    let is_later = |journal: &&OpenJournal| journal.span.end.position.is_after(&reached);
     if let Some(later) = journals.iter().filter(is_later).max_by_key(|it| it.span.end.position.time)
     {
         return Some(format!(
@@ -77,7 +110,7 @@ fn fork(journals: &[OpenJournal], epoch: u64) -> Option<String> {
     let mut with_entries: Vec<_> = journals
         .iter()
         .filter(|it| it.span.start.position.epoch == epoch)
-        .filter(|it| it.span.start.position.index < it.span.end.position.index)
+        .filter(|it| it.span.has_entries())
         .collect();
     with_entries.sort_by_key(|it| {
         (it.file.header.node, it.span.start.position.index, it.span.end.position.index)

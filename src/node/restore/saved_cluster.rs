@@ -65,6 +65,12 @@ impl SavedCluster {
             check_usable(&replayed)?;
         }
         let mut logs = SavedLogs::of_replay(&backups.inventory, &mut replayed, spool)?;
+        let later_records = logs.later_records()?;
+        if later_records > 0 {
+            replayed.doubts.push(format!(
+                "the saved logs go on for {later_records} more records, so a later backup is missing"
+            ));
+        }
         let log_report = logs.verify();
         logs.state.keep_history_from(log_report.first);
         let highest = backups.highest();

@@ -16,7 +16,9 @@ pub struct CloseGap {
 
 impl Apply for CloseGap {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
-        state.close_gap(&self.gap, at);
+        // `Recover` has added one.
+        let ended_epoch = state.nodes.epoch.saturating_sub(1);
+        state.close_gap(&self.gap, ended_epoch, at);
         Ok(())
     }
 }

@@ -73,10 +73,7 @@ impl LogFolder {
 
     fn remove_expired(&self, history: &History) -> Result<(), LogError> {
         let (segments, end) = history.marks();
-        for entry in fs::read_dir(&self.0).map_err(failed("list", &self.0))? {
-            let file = entry.map_err(failed("list", &self.0))?.path();
-            let name = file.file_name().and_then(|name| name.to_str()?.strip_suffix(".log"));
-            let Some(first) = name.and_then(|name| name.parse::<u64>().ok()) else { continue };
+        for (first, file) in segment_files(&self.0)? {
             // A later segment is that of a backup which has overtaken this one.
             let is_kept = segments.binary_search_by_key(&first, |it| it.number).is_ok();
             if first < end.number && !is_kept {
@@ -85,6 +82,20 @@ impl LogFolder {
         }
         Ok(())
     }
+}
+
+/// The files of the segments in `folder`, in order, each with the number of its first record.
+pub(super) fn segment_files(folder: &Path) -> Result<Vec<(u64, PathBuf)>, LogError> {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(folder).map_err(failed("list", folder))? {
+        let file = entry.map_err(failed("list", folder))?.path();
+        let name = file.file_name().and_then(|name| name.to_str()?.strip_suffix(".log"));
+        if let Some(first) = name.and_then(|name| name.parse().ok()) {
+            files.push((first, file));
+        }
+    }
+    files.sort();
+    Ok(files)
 }
 
 /// A file that cannot be read is written again.

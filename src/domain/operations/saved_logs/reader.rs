@@ -11,7 +11,7 @@ use watchword_core::state::State;
 use watchword_core::time::DAY_MS;
 use watchword_keys::{KeyError, Keyring, Owner};
 
-use super::folder::LogFolder;
+use super::folder::{LogFolder, segment_files};
 use super::segment::{Bounds, Content, LogKeys, is_thinned};
 use super::{LogError, RecordSpool, failed};
 use watchword_backup::backup_file::Backup;
@@ -81,6 +81,21 @@ impl SavedLogs {
     /// Whether any folder with logs was found.
     pub fn has_folders(&self) -> bool {
         !self.folders.is_empty()
+    }
+
+    /// How many records the folders have beyond those of the state. Call it before a restore adds its own.
+    ///
+    /// # Errors
+    /// When a folder cannot be read.
+    pub fn later_records(&self) -> Result<u64, LogError> {
+        let mut end = 0;
+        for folder in &self.folders {
+            let Some((first, file)) = segment_files(folder)?.pop() else { continue };
+            let bytes = fs::read(&file).map_err(failed("read", &file))?;
+            let records = self.keys.open(&bytes).map_or(0, |content| content.records.len());
+            end = end.max(first.saturating_add(records as u64));
+        }
+        Ok(end.saturating_sub(self.state.history().next()))
     }
 
     /// Takes the records that a restore has added to [`SavedLogs::state`].

@@ -7,7 +7,7 @@ use tokio::time::{Instant, sleep, timeout};
 use watchword_backup::journal::{
     Encoder, JournalHeader, JournalKey, JournalKeys, JournalSpan, Mark, Position,
 };
-use watchword_backup::{FileKind, FileName, FolderThread, ListedFile};
+use watchword_backup::{FileName, FolderThread, ListedFile};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::error_chain::chain;
 use watchword_base::random;
@@ -240,15 +240,13 @@ impl Journal<'_> {
     ) -> Result<OpenFile, WriteError> {
         let caller = &self.writer.caller;
         let key = self.recovery_key(target)?;
-        let now = clock::now();
-        let number = u32::from_be_bytes(random::bytes().map_err(KeyError::from)?);
-        let name = FileName::new(FileKind::Journal(number), &target.cluster, caller.node(), now);
         let header = JournalHeader {
             cluster: target.cluster.clone(),
             node: caller.node(),
-            created: rfc3339(now),
-            number,
+            created: rfc3339(clock::now()),
+            number: u32::from_be_bytes(random::bytes().map_err(KeyError::from)?),
         };
+        let name = header.file_name();
         let keys = JournalKeys {
             data_keys: caller.keys.export(&target.data_keys)?,
             earlier: earlier.filter(|earlier| !earlier.matches(key.as_bytes())),
