@@ -170,7 +170,7 @@ fn advice(reason: Reason) -> &'static str {
         }
         PasscodeOutsideWindow => "The token is out of sync. Resync the token.",
         PasscodeUsed => {
-            "Each passcode can be used only once. Ask the user to wait for the next passcode."
+            "Each passcode can be used only once. Ask the user to wait for the next passcode. A restore also uses up six minutes of TOTP and ten HOTP passcodes."
         }
         NotItsTurn => {
             "A site is disconnected, its deputy node is down, or a counter-based token needs two \

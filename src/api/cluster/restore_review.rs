@@ -248,7 +248,7 @@ impl ReviewedSource {
             (LeaverCheck::NotHeardFrom, _) => {
                 ("Not heard from", "Restart provisioning at the provider")
             }
-            (LeaverCheck::NoSource | LeaverCheck::Other, _) => ("No source to ask", ""),
+            (LeaverCheck::NoSource | LeaverCheck::Other, _) => ("Check by hand", ""),
         };
         (status.to_owned(), next.to_owned())
     }

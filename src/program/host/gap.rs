@@ -10,7 +10,7 @@ use watchword_cli::terminal::output::print_note;
 use watchword_core::gap::Gap;
 use watchword_core::time::Timestamp;
 
-/// By so much the operator's watch may be ahead of this host's clock, in milliseconds.
+/// By so much the operator's watch may differ from this host's clock, in milliseconds.
 const CLOCK_SLACK_MS: u64 = 60_000;
 
 #[derive(Args)]
@@ -24,8 +24,12 @@ pub(crate) struct StopArgs {
 impl StopArgs {
     /// When the cluster has stopped, as far as the operator knows.
     pub(super) fn read(&self, last_known: Timestamp) -> Result<Option<Timestamp>, Failure> {
-        if self.stopped_at.is_some() || !can_ask() {
-            return Ok(self.stopped_at);
+        if let Some(stop) = self.stopped_at {
+            let stop = check_stop(stop, last_known);
+            return stop.map(Some).map_err(|why| Failure::new(format!("--stopped-at: {why}")));
+        }
+        if !can_ask() {
+            return Ok(None);
         }
         print_note(&format!("The data is complete up to {}.", rfc3339(last_known)));
         loop {
@@ -34,12 +38,23 @@ impl StopArgs {
             if answer.trim().is_empty() {
                 return Ok(None);
             }
-            match parse_time(&answer) {
+            match parse_time(&answer).and_then(|stop| check_stop(stop, last_known)) {
                 Ok(time) => return Ok(Some(time)),
                 Err(problem) => print_note(&problem),
             }
         }
     }
+}
+
+/// A stop before the last change would hide the whole gap.
+fn check_stop(stop: Timestamp, last_known: Timestamp) -> Result<Timestamp, String> {
+    if stop.plus_ms(CLOCK_SLACK_MS) < last_known {
+        return Err(format!(
+            "Watchword was still running at {}; check the time zone, or give no time",
+            rfc3339(last_known)
+        ));
+    }
+    Ok(stop)
 }
 
 /// A moment in the past. Without a zone, it could be hours off.
@@ -76,11 +91,15 @@ pub(super) fn describe(gap: &Gap) -> Vec<String> {
                 length(stop)
             )
         }
-        Some(_) | None => format!("The gap is long: changes after {since} may be missing."),
+        Some(_) => format!("The gap is long: changes after {since} may be missing."),
+        None => format!(
+            "The gap is long: changes after {since} may be missing, because the time of the stop \
+             is unknown."
+        ),
     });
     if gap.is_long() {
         lines.push(
-            "Users can sign in. Roles, administrative API keys and new enrolments are on hold until \
+            "Roles, administrative API keys and new enrolments are on hold until \
              the gap is reviewed; after the start, run: watchword restore-review show"
                 .to_owned(),
         );

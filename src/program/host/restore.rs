@@ -212,7 +212,18 @@ fn consequences(state: &State) -> Vec<String> {
         lines.push(format!("TOTP passcodes are rejected until {}.", rfc3339(from)));
     }
     let skipped = counted(state.settings().hotp_look_ahead(), "passcode");
-    lines.push(format!("HOTP counters were advanced by {skipped}."));
+    lines.push(format!(
+        "HOTP counters were advanced by {skipped}: users skip those, and after a long gap enter the \
+         next two in a row."
+    ));
+    let kept = state.withheld().count();
+    if kept > 0 {
+        lines.push(format!(
+            "Still in effect: {}, such as deleted users; to undo any before you finish the review, \
+             run: watchword restore-review revocations",
+            counted(kept, "later revocation")
+        ));
+    }
     lines
 }
 

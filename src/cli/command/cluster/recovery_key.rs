@@ -20,7 +20,7 @@ pub enum RecoveryKeyCommand {
     Show(NodeArgs),
     /// Confirm that the recovery key is saved, by entering it
     Confirm(ConfirmKeyArgs),
-    /// Generate a new recovery key; existing backups keep the old key
+    /// Generate a new recovery key; the old one still opens earlier backups
     Replace(ReplaceKeyArgs),
 }
 

@@ -52,6 +52,10 @@ impl Handler<api::AddMirror> for Backups {
         }
         let state = caller.state_for(api::AddMirror::NEEDS).await?;
         let (id, key) = caller.new_key(None)?;
+        // A repeated request finds its own key.
+        if mirrors(&state).any(|(other, key)| other != id && *key.label == *name) {
+            return Err(AdminError::field("name", "another mirror has this name"));
+        }
         let add = AddKey {
             id,
             digest: digest(&key),

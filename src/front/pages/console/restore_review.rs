@@ -72,8 +72,9 @@ fn summary(review: &RestoreReview) -> Stack {
     let notice = Text::notice(
         Tone::Warn,
         warnings.join(" "),
-        "Users can sign in. Roles, administrative API keys and new enrolments are on hold until you \
-         finish this review.",
+        "Users can sign in. TOTP passcodes are denied for the first six minutes, and HOTP tokens must \
+         skip some. Roles, administrative API keys and new enrolments are on hold until you finish \
+         this review.",
     );
     let seconds = review.gaps.iter().map(|gap| gap.seconds).sum();
     // The whole words do not fit into a card on a phone.
@@ -181,7 +182,7 @@ fn other_changes(review: &RestoreReview, alerts: &[AlertView]) -> Card {
         ),
         row(
             "Did you revoke a key for sign-ins, SCIM or a mirror?",
-            "These API keys are not on hold, so it works again.",
+            "It works again, because such keys are not on hold.",
             "View API keys".to_owned(),
             "applications",
         ),

@@ -62,7 +62,7 @@ async fn show(cx: ConsoleRequest) -> PageResult {
     let may_change = cx.may::<ScheduleBackups>();
     let restore = Card::new("Restore").with(Text::new(
         "A restore is needed only if all nodes are lost. To restore, run “watchword restore \
-         FOLDER --lost-nodes” on a new host. To practise, use --rehearse instead.",
+         FOLDER --lost-nodes all” on a new host. To practise, use --rehearse instead.",
     ));
     let Some(schedule) = backups.schedule else {
         let set_up = Action::link("Schedule backups", "backups/schedule").first().when(may_change);
