@@ -68,8 +68,8 @@ pub(crate) struct OpenJournal {
 
 pub(crate) struct UnusableFile {
     pub(crate) path: PathBuf,
-    pub(crate) node: NodeId,
-    pub(crate) created: Timestamp,
+    /// The name that its node has given it.
+    pub(crate) name: FileName,
     pub(crate) error: JournalError,
 }
 
@@ -209,8 +209,7 @@ impl Inventory {
         unusable.extend(locked.into_iter().map(|file| file.unusable(JournalError::OtherKey)));
         unusable.extend(self.unrecognised.iter().map(|(path, name)| UnusableFile {
             path: path.clone(),
-            node: name.node,
-            created: name.created,
+            name: name.clone(),
             error: JournalError::Damaged(0),
         }));
         Backups { inventory: self, keys, journals, unusable, data_keys }
@@ -289,8 +288,7 @@ impl Inventory {
 
 impl FoundJournal {
     fn unusable(self, error: JournalError) -> UnusableFile {
-        let created = self.header.file_name().created;
-        UnusableFile { path: self.path, node: self.header.node, created, error }
+        UnusableFile { path: self.path, name: self.header.file_name(), error }
     }
 }
 

@@ -113,3 +113,24 @@ fn directory_that_is_put_back_is_refused_or_opens_a_long_gap() {
     let review = node.cli(&["restore-review", "show", "--format", "json"]).json();
     assert!(review.to_string().contains("copied_directory"), "{review}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn later_changes_in_the_saved_logs_make_the_gap_long_and_an_impossible_stop_is_refused() {
+    let old = backed_up_node();
+    let new = Directory::for_peers();
+    let passphrase = new.write_file("passphrase", "correct horse battery").display().to_string();
+    let [earlier, later] = ["earlier", "later"].map(|it| new.path(it).display().to_string());
+    old.cli(&["backup", &earlier, "--passphrase-file", &passphrase]).done();
+    old.cli(&["user", "disable", "bob"]).done();
+    old.cli(&["backup", &later, "--passphrase-file", &passphrase]).done();
+    fs::remove_file(later).expect("removed");
+    drop(old);
+
+    let restore = ["restore", &earlier, "--lost-nodes", "all", "--passphrase-file", &passphrase];
+    let stopped_at = |time| new.cli(&[&restore[..], &["--stopped-at", time]].concat());
+    let refused = stopped_at("2020-01-01T00:00:00Z").refused();
+    assert!(refused.contains("was still running"), "{refused}");
+    let said = stopped_at("now").done();
+    assert!(said.contains("more changes (1)") && said.contains("The gap is long"), "{said}");
+}

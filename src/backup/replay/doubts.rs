@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use watchword_base::clock::rfc3339;
+use watchword_core::time::Timestamp;
 
 use super::Replayed;
 use crate::backup_file::BackupError;
-use crate::inventory::{OpenJournal, UnusableFile};
+use crate::inventory::OpenJournal;
 use crate::journal::{JournalError, Position};
 use crate::retention::JOURNAL_MS_MAX;
-use crate::{Backups, FoundBase, RestoreError};
+use crate::{Backups, FileName, FoundBase, RestoreError};
 
 /// Adds the doubts about `replayed`. `skipped` are the later bases that did not open.
 pub(super) fn add(
@@ -36,8 +37,8 @@ pub(super) fn add(
     for file in &backups.unusable {
         let problem = format!("{}: {}", file.path.display(), file.error);
         let is_locked = matches!(file.error, JournalError::OtherKey);
-        let is_later = file.created.seconds() >= replayed.complete_until.seconds();
-        if is_later || may_have_more(file, &backups.journals, replayed) {
+        let is_later = file.name.created.seconds() >= replayed.complete_until.seconds();
+        if is_later || may_have_more(&file.name, &backups.journals, replayed.complete_until) {
             replayed.doubts.push(problem);
             if is_later && is_locked {
                 replayed.locked.get_or_insert_with(|| file.path.clone());
@@ -46,21 +47,20 @@ pub(super) fn add(
             replayed.notes.push(problem);
         }
     }
-    replayed.doubts.extend(unreached(&backups.journals, reached));
+    replayed.doubts.extend(unreached(&backups.journals, reached, replayed.complete_until));
     replayed.doubts.extend(fork(&backups.journals, reached.epoch));
     add_abandoned(&backups.journals, replayed);
     // Several folders may have copies of one file.
     replayed.notes.dedup();
 }
 
-/// Whether an unusable `file` may reach beyond the replay, because its node has not gone on to another.
-fn may_have_more(file: &UnusableFile, journals: &[OpenJournal], replayed: &Replayed) -> bool {
+/// Whether the unreadable part of `file` may reach beyond `time`, because its node has not gone on to another.
+fn may_have_more(file: &FileName, journals: &[OpenJournal], time: Timestamp) -> bool {
     let is_successor = |journal: &OpenJournal| {
         let name = journal.file.header.file_name();
         name.node == file.node && name.created > file.created
     };
-    file.created.plus_ms(JOURNAL_MS_MAX) >= replayed.complete_until
-        && !journals.iter().any(is_successor)
+    file.created.plus_ms(JOURNAL_MS_MAX) >= time && !journals.iter().any(is_successor)
 }
 
 /// Adds the journals of earlier epochs with entries that the state does not descend from. Each epoch counts
@@ -86,7 +86,7 @@ fn add_abandoned(journals: &[OpenJournal], replayed: &mut Replayed) {
 }
 
 /// A journal that has more than the replay could use.
-fn unreached(journals: &[OpenJournal], reached: Position) -> Option<String> {
+fn unreached(journals: &[OpenJournal], reached: Position, time: Timestamp) -> Option<String> {
     let is_later = |journal: &&OpenJournal| journal.span.end.position.is_after(&reached);
     if let Some(later) = journals.iter().filter(is_later).max_by_key(|it| it.span.end.position.time)
     {
@@ -98,7 +98,8 @@ fn unreached(journals: &[OpenJournal], reached: Position) -> Option<String> {
     }
     journals.iter().find_map(|journal| {
         let offset = journal.span.damaged_at?;
-        if reached.is_after(&journal.span.end.position) {
+        let name = journal.file.header.file_name();
+        if reached.is_after(&journal.span.end.position) && !may_have_more(&name, journals, time) {
             return None;
         }
         Some(format!("{}: {}", journal.file.path.display(), JournalError::Damaged(offset)))

@@ -65,10 +65,10 @@ impl SavedCluster {
             check_usable(&replayed)?;
         }
         let mut logs = SavedLogs::of_replay(&backups.inventory, &mut replayed, spool)?;
-        let later_records = logs.later_records()?;
-        if later_records > 0 {
+        let later_changes = logs.later_changes()?;
+        if later_changes > 0 {
             replayed.doubts.push(format!(
-                "the saved logs go on for {later_records} more records, so a later backup is missing"
+                "a later backup is missing: the saved logs record more changes ({later_changes})"
             ));
         }
         let log_report = logs.verify();

@@ -1,5 +1,6 @@
 //! Reads the saved logs of a backup and proves them, without a cluster. Everything here blocks.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -7,6 +8,7 @@ use std::path::{Path, PathBuf};
 use watchword_base::clock;
 use watchword_cluster::SavedSegment;
 use watchword_core::history::proof::{Erasures, Mark, SegmentProof};
+use watchword_core::history::record::Record;
 use watchword_core::state::State;
 use watchword_core::time::DAY_MS;
 use watchword_keys::{KeyError, Keyring, Owner};
@@ -83,19 +85,25 @@ impl SavedLogs {
         !self.folders.is_empty()
     }
 
-    /// How many records the folders have beyond those of the state. Call it before a restore adds its own.
+    /// How many changes the folders record beyond the state. Call it before a restore adds its own records.
     ///
     /// # Errors
     /// When a folder cannot be read.
-    pub fn later_records(&self) -> Result<u64, LogError> {
-        let mut end = 0;
+    pub fn later_changes(&self) -> Result<usize, LogError> {
+        let next = self.state.history().next();
+        let mut changes = BTreeSet::new();
         for folder in &self.folders {
-            let Some((first, file)) = segment_files(folder)?.pop() else { continue };
-            let bytes = fs::read(&file).map_err(failed("read", &file))?;
-            let records = self.keys.open(&bytes).map_or(0, |content| content.records.len());
-            end = end.max(first.saturating_add(records as u64));
+            for (first, file) in segment_files(folder)?.into_iter().rev() {
+                let bytes = fs::read(&file).map_err(failed("read", &file))?;
+                let records = self.keys.open(&bytes).into_iter().flat_map(|it| it.records);
+                let later = (first..).zip(records).filter(|(number, _)| *number >= next);
+                changes.extend(later.filter(|(_, it)| is_change(it)).map(|(number, _)| number));
+                if first <= next {
+                    break;
+                }
+            }
         }
-        Ok(end.saturating_sub(self.state.history().next()))
+        Ok(changes.len())
     }
 
     /// Takes the records that a restore has added to [`SavedLogs::state`].
@@ -199,6 +207,11 @@ impl SavedLogs {
         proof.finish(end, &|_| false).ok_or_else(|| LogError::Unproved(file.to_owned()))?;
         Ok(SavedSegment { first: start.number, records })
     }
+}
+
+/// The logs of a backup that was made by hand already have the record of that backup.
+fn is_change(record: &[u8]) -> bool {
+    matches!(Record::decode(record), Ok(Record::Event(event)) if event.action != "backup.download")
 }
 
 /// The folders with logs of `cluster` in these `parents`.
