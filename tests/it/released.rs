@@ -96,7 +96,7 @@ const REWORDED: [&str; 13] = [
     "notify.bypass",
 ];
 /// Fields with advice for people, which any release may reword.
-const HELP_TEXTS: [&str; 2] = ["doc", "advice"];
+const HELP_TEXTS: [&str; 3] = ["doc", "advice", "next_step"];
 /// The password of the file of tokens that a node writes in the test.
 const TOKENS_PASSWORD: &str = "made up for the tokens";
 
@@ -354,7 +354,9 @@ fn what_a_release_has_backed_up_is_restored() {
             restore.args(release.backup_arguments(&directory));
             run(set_clock(&mut restore, &clock), "").done();
             let node = directory.serve_by(|command| set_clock(command, &clock));
-            let mut changed = CHANGED_BY_RESTORE.to_vec();
+            sync_scim_sources(&node);
+            // A restore also finishes the upgrade.
+            let mut changed = [&CHANGED_BY_RESTORE[..], &MOVED_BY_UPGRADE].concat();
             if release.has_saved_logs() {
                 node.cli(&["audit", "verify"]).done();
             } else {
@@ -489,7 +491,9 @@ fn no_command_flag_or_value_of_a_release_is_gone() {
                 argument.strip_prefix('<').map(|name| format!("[{}", name.replace('>', "]")));
             let is_optional =
                 |known: &String| optional.as_ref().is_some_and(|it| known.starts_with(it));
-            if !known.iter().any(|known| is_it(known) || is_optional(known)) {
+            // A path is a file or a folder.
+            let is_widened = |known: &String| argument == "<FILE>" && known.starts_with("<PATH>");
+            if !known.iter().any(|known| is_it(known) || is_optional(known) || is_widened(known)) {
                 gone.push(line);
             }
         }

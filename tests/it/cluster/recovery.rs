@@ -47,19 +47,24 @@ fn of_two_that_went_on_apart_one_gives_way_when_they_can_talk() {
     let survivors = [first, second].map(Node::kill);
     drop(third);
     for survivor in &survivors {
-        survivor.cli(&["recover", "--yes"]).done();
+        survivor.cli(&["recover", "--yes", "--stopped-at", "now"]).done();
     }
     let [first, second] = survivors.map(|survivor| survivor.start_by(|command| command));
     let first = first.ready();
     let mut late = Nas::new(&second);
-    let asked = late.sealed(&Question::login("alice", &KEY.passcode(0)));
+    // A recovery skips ten passcodes.
+    let asked = late.sealed(&Question::login("alice", &KEY.passcode(10)));
     late.send(&asked.bytes);
-    assert_eq!(Nas::new(&first).login("alice", &KEY.passcode(0)), Code::AccessAccept);
+    assert_eq!(Nas::new(&first).login("alice", &KEY.passcode(10)), Code::AccessAccept);
     second.process().wait_for_error("that it gives way", |line| {
         (line.contains("node 1 was recovered before") && line.contains("join")).then_some(())
     });
     late.assert_silence("the other's word");
-    assert_eq!(lost(second.directory()), ["cluster.recover"], "it has changed nothing else");
+    assert_eq!(
+        lost(second.directory()),
+        ["cluster.recover", "cluster.gap"],
+        "it has changed nothing else"
+    );
     // The node remembers this.
     let refused = second.kill().cli(&["serve"]).refused();
     assert!(refused.contains("was removed from the cluster"), "{refused}");
@@ -86,7 +91,7 @@ fn recover_asks_for_the_silent_nodes_at_a_terminal() {
         let (status, said) = typing(answer);
         assert!(status == Some(1) && said.contains("active quorum"), "{answer}: {said}");
     }
-    let (status, said) = typing("3, 2\n");
+    let (status, said) = typing("3, 2\nnow\n");
     assert!(status == Some(0) && said.contains("was recovered as a single-node cluster"), "{said}");
 }
 

@@ -157,7 +157,7 @@ fn the_data_key_is_replaced_while_users_log_in_and_the_old_one_opens_nothing_mor
         }
         wait_for_logins(&done);
         let said = nodes[1].cli(&["rekey", "--rotate"]).done();
-        assert!(said.contains("4515 secrets re-encrypted with data encryption key"), "{said}");
+        assert!(said.contains("4516 secrets re-encrypted with data encryption key"), "{said}");
         wait_until_given_up(&nodes.each_ref());
         wait_for_logins(&done);
         stop.store(true, Ordering::Relaxed);
@@ -299,7 +299,8 @@ fn a_replacement_that_was_interrupted_is_gone_on_with_whatever_happened_meanwhil
     // A node that joins during the replacement needs both keys, and so does a backup.
     let fourth = Directory::for_peers().join(&first, &first.token(&[]));
     assert_eq!(login(&fourth, 1), Code::AccessAccept);
-    let file = fourth.directory().path("to-restore").display().to_string();
+    let restored = Directory::for_peers();
+    let file = restored.path("to-restore").display().to_string();
     fourth.cli(&["backup", &file, "--passphrase-file", &passphrase(fourth.directory())]).done();
     // A node that was down continues the replacement when it is back, even if it was the one that
     // began it.
@@ -324,7 +325,6 @@ fn a_replacement_that_was_interrupted_is_gone_on_with_whatever_happened_meanwhil
     wait_until_given_up(&[&alone]);
     assert_ne!(keys_of(&alone), [Some(new)]);
     drop(alone);
-    let restored = Directory::for_peers();
     crate::harness::run(&mut restore(&restored, &file), "").done();
     let restored = restored.serve();
     // In the cluster from the backup, the replacement is as unfinished as it was in the backup.
@@ -347,7 +347,7 @@ fn a_leader_that_dies_while_it_seals_anew_takes_nothing_along() {
             scope.spawn(move || log_in_until(stop, done, node, worker));
         }
         wait_for_logins(&done);
-        assert_eq!(step(&leader, true)["left"], 4_512);
+        assert_eq!(step(&leader, true)["left"], 4_513);
         second.wait_for_status("it has begun", |status| status["rekey_unfinished"] == true);
         let entries = |status: &Value| {
             let number = |name: &str| status[name].as_u64().expect("a number");
@@ -361,7 +361,7 @@ fn a_leader_that_dies_while_it_seals_anew_takes_nothing_along() {
         wait_for_logins(&done);
         assert_eq!(status(&second)["rekey_unfinished"], true);
         let said = second.cli(&["rekey", "--rotate"]).done();
-        assert!(said.contains("4512 secrets re-encrypted with data encryption key"), "{said}");
+        assert!(said.contains("4513 secrets re-encrypted with data encryption key"), "{said}");
         assert!(said.contains("an interrupted key rotation was completed"), "{said}");
         let leader = leader.serve();
         wait_until_given_up(&[&leader, &second, &third]);
