@@ -274,8 +274,8 @@ fn sync_scim_sources(node: &Node) {
 }
 
 /// Logs ben in with the key of his token, which the node exports. The last passcode stays used up,
-/// and the next one works.
-fn log_in_with_the_old_token(node: &Node) {
+/// and the last of the next `needed` ones works.
+fn log_in_with_the_old_token(node: &Node, needed: u64) {
     let file = |name, text| node.directory().write_file(name, text).display().to_string();
     let (secret, password) = (file("vpn.secret", SECRET), file("tokens.password", TOKENS_PASSWORD));
     let edit = ["application", "edit", "vpn", "--secret-file", &secret, "--first-factor", "none"];
@@ -293,8 +293,11 @@ fn log_in_with_the_old_token(node: &Node) {
     let passcode = |counter: u64| oathtool(&["--hotp", "-b", "-c", &counter.to_string(), key]);
     let next = token["next_counter"].as_u64().expect("a counter");
     let mut nas = Nas::new(node);
-    assert_eq!(nas.login("ben", &passcode(next - 1)), Code::AccessReject);
-    assert_eq!(nas.login("ben", &passcode(next)), Code::AccessAccept, "{}", node.last_reason());
+    let last = next + needed - 1;
+    for counter in next - 1..last {
+        assert_eq!(nas.login("ben", &passcode(counter)), Code::AccessReject);
+    }
+    assert_eq!(nas.login("ben", &passcode(last)), Code::AccessAccept, "{}", node.last_reason());
 }
 
 /// The program `shop` asks for a login of cleo with its key, and she approves in her app.
@@ -340,7 +343,7 @@ fn what_a_release_has_stored_is_there_and_stays_after_an_upgrade() {
             let node = directory.serve_by(|command| set_clock(command, &clock));
             release.assert_held_by(&node, &MOVED_BY_UPGRADE);
             node.cli(&["audit", "verify"]).done();
-            log_in_with_the_old_token(&node);
+            log_in_with_the_old_token(&node, 1);
         }
     });
 }
@@ -363,7 +366,8 @@ fn what_a_release_has_backed_up_is_restored() {
                 changed.push("audit");
             }
             release.assert_held_by(&node, &changed);
-            log_in_with_the_old_token(&node);
+            // The gap is long.
+            log_in_with_the_old_token(&node, 2);
         }
     });
 }
