@@ -57,8 +57,13 @@ impl Log {
     }
 
     fn add(&mut self, command: Command) {
+        let last = self.entries.last().map(|entry| entry.time);
+        self.add_at(last.map_or(Timestamp(START_MS), |time| time.plus_ms(1000)), command);
+    }
+
+    fn add_at(&mut self, time: Timestamp, command: Command) {
         let index = self.entries.len() as u64;
-        let entry = Entry { time: Timestamp(START_MS + index * 1000), command };
+        let entry = Entry { time, command };
         let mut state = self.states.last().cloned().unwrap_or_default();
         state.apply(index, &entry);
         state.take_records();
@@ -66,10 +71,10 @@ impl Log {
         self.states.push(state);
     }
 
-    /// Continues alone, with a gap that ends two seconds after the last entry.
+    /// Continues alone, with a gap that ends five seconds after the last entry.
     fn recover(&mut self, is_long: bool) {
         let last_known = self.states.last().expect("a state").time();
-        let noticed = last_known.plus_ms(2000);
+        let noticed = last_known.plus_ms(5000);
         let gap = Gap {
             cause: GapCause::Restore,
             last_known,
@@ -78,7 +83,7 @@ impl Log {
             doubts: Vec::new(),
             source: "a test".into(),
         };
-        self.add(Recover { node: 1 }.into());
+        self.add_at(noticed, Recover { node: 1 }.into());
         self.add(CloseGap { node: 1, gap }.into());
     }
 
@@ -227,9 +232,14 @@ fn other_branch_of_another_node_is_a_doubt() {
 #[test]
 fn replay_follows_a_recovery_and_names_what_that_has_lost() {
     // The last entry of the other node, the length of the gap, and the doubts and notes.
-    for (last, is_long, expected) in
-        [(5, false, (0, 0)), (6, false, (1, 0)), (6, true, (0, 1)), (12, true, (1, 0))]
-    {
+    for (last, is_long, expected) in [
+        (5, false, (0, 0)),
+        (6, false, (0, 1)),
+        (8, false, (0, 1)),
+        (9, false, (1, 0)),
+        (10, true, (0, 1)),
+        (11, true, (1, 0)),
+    ] {
         let (lost, dir) = (Log::with(12), folder());
         let mut log = lost.branch_at(5);
         log.recover(is_long);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use watchword_base::clock::rfc3339;
+use watchword_core::gap::Gap;
 use watchword_core::time::Timestamp;
 
 use super::Replayed;
@@ -12,6 +13,9 @@ use crate::inventory::OpenJournal;
 use crate::journal::{JournalError, Position};
 use crate::retention::JOURNAL_MS_MAX;
 use crate::{Backups, FileName, FoundBase, RestoreError};
+
+/// By so many milliseconds, one healthy copy of a journal may be ahead of another.
+const COPY_LAG_MS: u64 = 3000;
 
 /// Adds the doubts about `replayed`. `skipped` are the later bases that did not open.
 pub(super) fn add(
@@ -64,7 +68,7 @@ fn may_have_more(file: &FileName, journals: &[OpenJournal], time: Timestamp) -> 
 }
 
 /// Adds the journals of earlier epochs with entries that the state does not descend from. Each epoch counts
-/// once. A long gap has warned of such entries already.
+/// once.
 fn add_abandoned(journals: &[OpenJournal], replayed: &mut Replayed) {
     let mut with_entries: Vec<_> = journals.iter().filter(|it| it.span.has_entries()).collect();
     with_entries.sort_by_key(|it| (it.span.end.position.epoch, it.span.end.position.time));
@@ -79,10 +83,16 @@ fn add_abandoned(journals: &[OpenJournal], replayed: &mut Replayed) {
         );
         match replayed.state.gap_after_epoch(epoch) {
             Some(gap) if time <= gap.last_known => {}
-            Some(gap) if gap.is_long() && time <= gap.period().end => replayed.notes.push(problem),
+            Some(gap) if is_expected_loss(gap, time) => replayed.notes.push(problem),
             Some(_) | None => replayed.doubts.push(problem),
         }
     }
+}
+
+/// Whether it is no news that `gap` has lost entries up to `time`. Any restore loses what only another copy
+/// had in its last moments, and a long gap has warned of its whole period.
+fn is_expected_loss(gap: &Gap, time: Timestamp) -> bool {
+    time <= gap.last_known.plus_ms(COPY_LAG_MS) || (gap.is_long() && time <= gap.period().end)
 }
 
 /// A journal that has more than the replay could use.
