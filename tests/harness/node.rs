@@ -345,6 +345,13 @@ impl Node {
         self.directory.wait_for(&["members"], what, holds);
     }
 
+    /// Each node notes its first backup in the log, which is quiet only afterwards.
+    pub fn wait_for_first_backups(&self) {
+        self.directory().wait_for(&["backup-schedule", "show"], "no backup is due", |shown| {
+            shown["nodes"].as_array().is_some_and(|all| all.iter().all(|it| it["is_due"] == false))
+        });
+    }
+
     /// Runs a command for this node.
     pub fn cli(&self, arguments: &[&str]) -> Outcome {
         self.directory.cli(arguments)

@@ -65,6 +65,8 @@ fn a_deputy_that_recovers_from_the_loss_of_the_others_knows_what_it_has_accepted
         assert_ne!(it.at_branch(step).await, Some(Accepted));
         until("the journal is handed in", || handed_in(&it.deputy).len() == 1).await;
         assert_eq!(it.at_branch(step).await, Some(Rejected));
+        // By then a recovered cluster accepts passcodes again.
+        it.deputy.pass(minutes(10)).await;
         assert_eq!(it.at_branch(it.even().await).await, Some(Accepted));
     });
 }

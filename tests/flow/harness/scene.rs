@@ -233,7 +233,8 @@ impl Scene {
 
     /// Stops all nodes that are not cut off, and lets this one go on, like `watchword recover`.
     pub(crate) async fn recover(&self) {
-        let last_known = self.run(async |node| node.cluster.state_complete_until()).await;
+        let running = self.host().running.borrow().clone();
+        let last_known = running.and_then(|node| node.cluster.state_complete_until());
         self.kill_reachable().await;
         let disk = self.host().disk.borrow().clone();
         let gap = Gap {

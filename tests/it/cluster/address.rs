@@ -75,6 +75,7 @@ fn a_node_that_has_moved_is_found_at_its_new_address() {
 #[test]
 fn a_copy_of_a_running_node_does_not_get_its_place() {
     let [first, second, third] = with_alice(Node::three());
+    second.wait_for_first_backups();
     let stopped = second.kill();
     let copy = copied(&stopped);
     let second = stopped.serve();

@@ -85,9 +85,10 @@ fn a_node_that_finds_its_disk_full_goes_on_once_there_is_room() {
         let data = data.display();
         sh(&format!(
             "cp -a --sparse=always {data} {data}.kept && mount -t tmpfs -o size=64m,mode=700 none {data} && \
-             cp -a --sparse=always {data}.kept/. {data} && ! cat /dev/zero > {}",
-            filler.display()
+             cp -a --sparse=always {data}.kept/. {data}"
         ));
+        let directory = directory.start_by(|command| command.arg("--moved")).ready().kill();
+        sh(&format!("! cat /dev/zero > {}", filler.display()));
         let process = Process::spawn("the node", &mut directory.command(&["serve"]));
         process.wait_for_error("that there is no room", |line| {
             line.contains("the disk with the node's data is full").then_some(())

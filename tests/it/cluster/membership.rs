@@ -18,11 +18,12 @@ fn a_node_goes_on_alone_and_the_lost_majority_is_told_so() {
     let (first, second, third) = (first.kill(), second.kill(), third.kill());
     let refused = first.cli(&["recover"]).refused();
     assert!(refused.contains("--yes") && refused.contains("voters are 1, 2, 3"), "{refused}");
-    first.cli(&["recover", "--yes"]).done();
+    first.cli(&["recover", "--yes", "--stopped-at", "now"]).done();
     let first = first.serve();
     first.wait_for_voters(1);
     assert_eq!(login(&first, 0), Code::AccessReject, "it stays used");
-    assert_eq!(login(&first, 1), Code::AccessAccept);
+    // A recovery skips ten passcodes.
+    assert_eq!(login(&first, 11), Code::AccessAccept);
     // The two others are a quorum of the membership that they know. They must decide nothing
     // nevertheless.
     let back = [second, third].map(|directory| {
@@ -45,8 +46,8 @@ fn a_node_goes_on_alone_and_the_lost_majority_is_told_so() {
     }
     let fourth = Directory::for_peers().join(&first, &first.token(&[]));
     first.wait_for_voters(2);
-    assert_eq!(login(&fourth, 1), Code::AccessReject);
-    assert_eq!(login(&fourth, 2), Code::AccessAccept);
+    assert_eq!(login(&fourth, 11), Code::AccessReject);
+    assert_eq!(login(&fourth, 12), Code::AccessAccept);
 }
 
 fn told_removed(line: &str) -> Option<()> {
@@ -137,6 +138,7 @@ fn the_node_with_the_highest_priority_leads() {
 #[test]
 fn a_copy_of_a_running_node_decides_nothing() {
     let [first, second, third] = with_alice(Node::three());
+    second.wait_for_first_backups();
     // An operator has moved a node by copying its directory, and has forgotten to stop it.
     let stopped = second.kill();
     let copy = copied(&stopped);

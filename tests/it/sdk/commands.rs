@@ -402,7 +402,8 @@ fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {
         let (line, said) = line.split_once(" => ").map_or((line, None), |(a, b)| (a, Some(b)));
         let is_named = |name: &&String| line == **name || line.starts_with(&format!("{name} "));
         let name = names.iter().filter(is_named).max_by_key(|name| name.len());
-        tried.insert(name.unwrap_or_else(|| panic!("no release has {line}")).clone());
+        // No release has the newest commands.
+        tried.extend(name.cloned());
         let words: Vec<String> = line
             .split(' ')
             .map(|word| match word {

@@ -100,7 +100,7 @@ fn a_site_is_recovered_when_the_other_one_and_the_witness_are_lost() {
     let refused = second.cli(&["recover", "--yes", "--lost-nodes", "1"]).refused();
     assert!(refused.contains("the witness (node 3) may have"), "{refused}");
     let (witness, _) = witness.stop();
-    second.cli(&["recover", "--yes", "--lost-nodes", "1,3"]).done();
+    second.cli(&["recover", "--yes", "--lost-nodes", "1,3", "--stopped-at", "now"]).done();
     let second = second.serve();
     // The witness returns after all. It is of an earlier epoch, and disturbs nothing.
     let witness = witness.serve_witness();
@@ -108,7 +108,8 @@ fn a_site_is_recovered_when_the_other_one_and_the_witness_are_lost() {
         (line.contains("removed from the cluster") && line.contains("--witness")).then_some(())
     });
     assert_eq!(login(&second, 0), Code::AccessReject);
-    assert_eq!(login(&second, 1), Code::AccessAccept);
+    // A recovery skips ten passcodes.
+    assert_eq!(login(&second, 11), Code::AccessAccept);
     // It is not listed any more. A token for full nodes would bring the data key to its host.
     let replaced = second.cli(&["replace", "3", "--yes"]).done();
     assert!(replaced.contains("--witness"), "{replaced}");
