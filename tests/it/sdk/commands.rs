@@ -373,6 +373,9 @@ fn only_reads(words: &[&str]) -> bool {
         || (words[0] != "alert" && words.iter().any(|word| VERBS.contains(word)))
 }
 
+/// The commands in `REMOTE` that no release has yet.
+const UNRELEASED: [&str; 2] = ["backup-schedule add-mirror", "recovery-key"];
+
 #[test]
 fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {
     let certificates = Certificates::new();
@@ -402,8 +405,9 @@ fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {
         let (line, said) = line.split_once(" => ").map_or((line, None), |(a, b)| (a, Some(b)));
         let is_named = |name: &&String| line == **name || line.starts_with(&format!("{name} "));
         let name = names.iter().filter(is_named).max_by_key(|name| name.len());
-        // No release has the newest commands.
-        tried.extend(name.cloned());
+        if !UNRELEASED.iter().any(|command| line.starts_with(command)) {
+            tried.insert(name.unwrap_or_else(|| panic!("no release has {line}")).clone());
+        }
         let words: Vec<String> = line
             .split(' ')
             .map(|word| match word {
