@@ -97,6 +97,7 @@ fn login(n: u64) -> (UserName, Entry) {
         typed: Default::default(),
         node: None,
         gateway_session: None,
+        test: None,
     });
     (UserName::canonical(&name(user)).expect("a name"), Entry { time: NOW, command })
 }

@@ -224,6 +224,8 @@ pub const ENROLMENT_FAILURES_MAX: u32 = 10;
 /// How long a second factor counts that somebody has shown to change their own methods, in
 /// milliseconds.
 pub const SECOND_FACTOR_MS: u64 = 5 * 60 * 1000;
+/// The same for an invitation or a pass, until the first method is there.
+pub const FIRST_METHOD_MS: u64 = 60 * 60 * 1000;
 /// How long people can object to a change of their accounts, in milliseconds: a week.
 pub const NOTICE_MS: u64 = 7 * DAY_MS;
 /// Changes to which one person can object.

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::directory::{Security, Trust};
 use crate::id::ProviderId;
+use crate::outbox::limits::SendingLimits;
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::user::device::Contact;
@@ -45,6 +46,8 @@ pub struct ProviderFields {
     pub mail: MailOptions,
     /// Whether a webhook also gets reminders, and hears when an alert is resolved.
     pub gets_updates: bool,
+    /// How much the outbox may send through it.
+    pub limits: SendingLimits,
 }
 
 /// How nodes introduce themselves to a mail server.
@@ -196,7 +199,7 @@ pub enum WebhookFormat {
 }
 
 /// How a provider reaches users.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Medium {
     /// SMS to phones.
@@ -232,10 +235,11 @@ pub enum Body {
 }
 
 /// Placeholders for the phone's number, the sender, the text, the account's name, its password,
-/// the text's alphabet, and the address that the provider asks if the text does not arrive.
+/// the text's alphabet, the address that the provider asks if the text does not arrive, and the
+/// seconds for which the text is of use.
 /// Alphabets have numbers, as in Kannel: 0 is that of GSM, 2 is UCS-2.
-pub const PLACEHOLDERS: [&str; 7] =
-    ["{to}", "{from}", "{text}", "{account}", "{password}", "{coding}", "{lost}"];
+pub const PLACEHOLDERS: [&str; 8] =
+    ["{to}", "{from}", "{text}", "{account}", "{password}", "{coding}", "{lost}", "{validity}"];
 
 impl Gateway {
     /// Returns how it reaches users.

@@ -16,6 +16,7 @@ use crate::backup::Backups;
 use crate::campaign::Campaigns;
 use crate::client::capabilities::CapabilityTable;
 use crate::client::dictionary::Dictionary;
+use crate::client::former_name::FormerClientNames;
 use crate::client::index::ClientIndex;
 use crate::client::{
     CONSOLE, Client, ClientKey, ExemptionScope, PORTAL, SharedPolicy, UserExemption,
@@ -57,6 +58,7 @@ use crate::login::memory::redemption::Redemptions;
 use crate::login::memory::remembered::RecentLogins;
 use crate::login::memory::remembered_browser::RememberedBrowsers;
 use crate::node::Nodes;
+use crate::outbox::Outbox;
 use crate::persistent_map::OrdMap;
 use crate::provider::Provider;
 use crate::recording::{PromptKey, Recording};
@@ -164,6 +166,11 @@ pub struct State {
     pub(crate) totals: Totals,
     pub(crate) privileges: Privileges,
     pub(crate) campaigns: Campaigns,
+    pub(crate) outbox: Outbox,
+    /// The users who were invited to choose a password. It outlasts the invitation, so that the next one
+    /// allows the same.
+    pub(crate) guests: OrdMap<UserId, ()>,
+    pub(crate) former_client_names: FormerClientNames,
     pub(crate) annotations: OrdMap<UserId, Arc<Annotations>>,
     pub(crate) accesses: Accesses,
     pub(crate) enrolments: Enrolments,
@@ -317,6 +324,7 @@ impl State {
             .is_some_and(|(old, new)| !old.profile.mail.eq_ignore_ascii_case(&new.profile.mail))
         {
             self.revoke(id, AccountEvent::MailChanged);
+            self.email_new_address(id);
         }
     }
 

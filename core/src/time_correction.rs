@@ -127,6 +127,7 @@ impl State {
         self.privileges.correct_time(shift);
         self.campaigns.correct_time(shift);
         self.notices.correct_time(shift);
+        self.outbox.correct_time(shift);
         self.sources.correct_time(shift);
         self.settings.correct_time(shift);
         self.events.correct_time(shift);
@@ -205,7 +206,7 @@ impl State {
         // Letters cannot be sent again so easily, and their deadline is a date.
         let letters = self.activations.iter().filter(|it| it.campaign.is_some());
         let mut kept = Activations::from_records(
-            letters.map(|it| Activation { requests: None, ..*it }).collect(),
+            letters.map(|it| Activation { requests: None, nominal_expiry: None, ..*it }).collect(),
         );
         if shift.corrects_all_times {
             change_all(&mut self.activations.reminders, |it| Reminder {

@@ -189,6 +189,18 @@ impl State {
         self.campaigns.records.get(&id)
     }
 
+    /// A copy in which the deadlines that `is_postponed` picks are a moment later.
+    #[must_use]
+    pub fn postponing(&self, is_postponed: impl Fn(CampaignId) -> bool) -> Self {
+        let mut copy = self.clone();
+        for (id, campaign) in self.campaigns().filter(|(id, _)| is_postponed(*id)) {
+            let deadline = campaign.deadline.plus_ms(1);
+            let later = Campaign { deadline, ..Campaign::clone(campaign) };
+            copy.campaigns.records.insert(id, Arc::new(later));
+        }
+        copy
+    }
+
     /// The campaign with this name.
     pub fn campaign_by_name(&self, name: &str) -> Option<(CampaignId, &Arc<Campaign>)> {
         self.campaigns().find(|(_, campaign)| *campaign.name == *name)

@@ -1,11 +1,12 @@
 //! How a campaign reaches its members: emails, printed letters, and prompts at web sign-ins.
 //!
-//! The leader claims an email in the log, sends it, and records the result. A claim without a result is
-//! repeated after [`UNCONFIRMED_MS`], so a crash loses no email, and repeats at most the few in flight.
+//! The [outbox](crate::outbox) claims an email in the log, sends it, and records the result. A claim without
+//! a result or a record there is repeated after [`UNCONFIRMED_MS`], so a crash loses no email.
 
 use super::{Campaign, Goal, Standing};
 use crate::access::revocation::Issuer;
 use crate::id::{CampaignId, UserId};
+use crate::outbox::{MessageId, Topic};
 use crate::state::State;
 use crate::sync::Standing as LinkStanding;
 use crate::time::{DAY_MS, Timestamp};
@@ -25,6 +26,8 @@ pub struct Outreach {
     pub email: Option<(Timestamp, EmailState)>,
     /// How many emails a mail server has accepted.
     pub emails: u32,
+    /// When it accepted the latest of them.
+    pub sent: Option<Timestamp>,
     /// When the latest letter was printed.
     pub printed: Option<Timestamp>,
     /// When the user last skipped the prompt.
@@ -42,6 +45,8 @@ pub enum EmailState {
     Sent,
     /// The mail server has rejected this address.
     Rejected,
+    /// It may have arrived.
+    Unconfirmed,
 }
 
 /// Marks an invitation that lasts as long as its campaign.
@@ -66,10 +71,22 @@ impl Outreach {
     pub(super) fn corrected(self, shift: Shift) -> Self {
         Self {
             email: self.email.map(|(time, state)| (shift.moment(time), state)),
+            sent: self.sent.map(|time| shift.moment(time)),
             printed: self.printed.map(|time| shift.moment(time)),
             skipped: self.skipped.map(|time| shift.moment(time)),
             ..self
         }
+    }
+
+    /// When a mail server last accepted an email.
+    pub fn last_sent(&self) -> Option<Timestamp> {
+        let latest = self.email.filter(|(_, state)| *state == EmailState::Sent);
+        self.sent.or(latest.map(|(time, _)| time))
+    }
+
+    /// Whether the mail server has rejected the latest email.
+    pub fn is_rejected(&self) -> bool {
+        matches!(self.email, Some((_, EmailState::Rejected)))
     }
 
     /// Whether the user has skipped the prompt so recently that it is not shown at `now`.
@@ -108,6 +125,34 @@ impl State {
         is_shown.then_some(first)
     }
 
+    /// Whether the emails of `campaign` go to `id` at `now`, whenever they are due.
+    pub fn is_emailed_by(&self, campaign: CampaignId, id: UserId, now: Timestamp) -> bool {
+        let Some(user) = self.user(id) else { return false };
+        // A leaver who waits for an approval is still enabled.
+        let is_present = user.link.as_ref().is_none_or(|it| it.standing == LinkStanding::Present);
+        !user.profile.mail.is_empty()
+            && is_present
+            && self.open_campaigns(id, now).iter().any(|it| it.0 == campaign)
+            && self.is_admitted(id)
+            && self.outreach_obstacle(id).is_none()
+    }
+
+    /// Whether `id`, who has yet to meet the goal of `campaign`, is one of those who get its letters. Only some
+    /// administrators may write to other administrators or to guests, so these get one only by name.
+    pub fn is_written_to_by(&self, campaign: CampaignId, id: UserId) -> bool {
+        let has_no_mail = self.user(id).is_some_and(|user| user.profile.mail.is_empty());
+        (has_no_mail || self.outreach(campaign, id).is_rejected())
+            && self.grants(id).is_empty()
+            && !self.has_guest_code(id)
+            && self.outreach_obstacle(id).is_none()
+    }
+
+    /// The users whose email of `campaign` was rejected, or who have had its letter.
+    pub fn specially_contacted(&self, campaign: CampaignId) -> impl Iterator<Item = UserId> {
+        let own = self.campaigns.outreach.iter().filter(move |((_, it), _)| *it == campaign);
+        own.filter(|(_, it)| it.is_rejected() || it.printed.is_some()).map(|((user, _), _)| *user)
+    }
+
     /// When `campaign` next emails `id`, as things are at `now`. `None`: it will not.
     pub fn next_campaign_email(
         &self,
@@ -115,24 +160,16 @@ impl State {
         id: UserId,
         now: Timestamp,
     ) -> Option<Timestamp> {
-        let user = self.user(id)?;
-        // A leaver who waits for an approval is still enabled.
-        let is_present = user.link.as_ref().is_none_or(|it| it.standing == LinkStanding::Present);
-        if user.profile.mail.is_empty() || !is_present {
-            return None;
-        }
-        let (_, record) = self.open_campaigns(id, now).into_iter().find(|it| it.0 == campaign)?;
-        if !self.is_admitted(id) || self.outreach_obstacle(id).is_some() {
-            return None;
-        }
+        let record = self.campaign(campaign).filter(|_| self.is_emailed_by(campaign, id, now))?;
         let Some((last, state)) = self.outreach(campaign, id).email else {
             return Some(record.starts);
         };
         let scheduled = match state {
             EmailState::Claimed => return Some(last.plus_ms(UNCONFIRMED_MS)),
-            // The address may have been corrected.
+            EmailState::Rejected if self.outbox.retried > Some(last) => return self.outbox.retried,
+            // The mail server may have been repaired.
             EmailState::Rejected => Some(last.plus_ms(DAY_MS)),
-            EmailState::Sent => (record.reminder_days > 0).then(|| {
+            EmailState::Sent | EmailState::Unconfirmed => (record.reminder_days > 0).then(|| {
                 next_reminder_time(last, record.reminder_days.into(), Some(record.deadline))
             }),
         };
@@ -145,12 +182,15 @@ impl State {
     pub fn gets_campaign_code(&self, id: UserId) -> bool {
         self.user(id).is_some_and(|user| !user.has_enrolled)
             && self.grants(id).is_empty()
+            && !self.has_guest_code(id)
             && self.outreach_obstacle(id).is_none()
     }
 
     /// Why an email or a letter would be of no use to `id`.
     pub fn outreach_obstacle(&self, id: UserId) -> Option<&'static str> {
-        if self.activations.of_user(id, self.time).is_some_and(|it| it.chooses_password) {
+        // A campaign makes no code that sets a password. It only repeats one that was emailed.
+        let repeats = || self.rules().has_outbox && self.invitation_seed(id, self.time).is_some();
+        if self.has_guest_code(id) && !repeats() {
             return Some("the user has yet to choose a password with a guest invitation");
         }
         self.portal_obstacle(self.user(id)?)
@@ -160,11 +200,31 @@ impl State {
     pub fn invitation_seed(&self, user: UserId, now: Timestamp) -> Option<CodeSeed> {
         let invitation = self.activations.of_user(user, now)?;
         let requested = invitation.requests.map(|requests| requests.seed);
-        invitation
-            .campaign
-            .map(|code| code.seed)
-            .or(requested)
-            .or_else(|| Some(self.reminder(user)?.seed))
+        let is_queued = self.outbox.get(MessageId::to(user, Topic::Invitation)).is_some();
+        let queued = invitation.seed.filter(|_| is_queued);
+        let reminded = self.reminder(user).map(|reminder| reminder.seed);
+        let reminded = reminded.filter(|seed| invitation.seed.is_none_or(|own| own == *seed));
+        invitation.campaign.map(|code| code.seed).or(requested).or(queued).or(reminded)
+    }
+
+    /// Has the emails to the former address of `user` sent again, if they failed or their code has ended.
+    pub(crate) fn email_new_address(&mut self, user: UserId) {
+        if !self.rules().has_outbox {
+            return;
+        }
+        self.outbox.forget_address(user);
+        for (&campaign, _) in self.campaigns.records.clone().iter() {
+            let Some((_, state)) = self.outreach(campaign, user).email else { continue };
+            if state != EmailState::Sent || self.gets_campaign_code(user) {
+                self.email_again(campaign, user);
+            }
+        }
+    }
+
+    /// Makes the email of `campaign` to `user` due now.
+    pub(crate) fn email_again(&mut self, campaign: CampaignId, user: UserId) {
+        self.change_outreach(campaign, user, |outreach| outreach.email = None);
+        self.outbox.address_changes += 1;
     }
 
     /// Whether the latest letter of `campaign` to `user` still works at `now`.
@@ -196,6 +256,7 @@ impl State {
         let Some(expires) = self.code_expiry(campaign, issuer) else { return };
         self.invite(Activation {
             issuer,
+            seed: self.rules().has_outbox.then_some(code.seed),
             portal_only_from: Some(Timestamp(0)),
             campaign: Some(CampaignCode { campaign, seed: code.seed }),
             ..Activation::new(code.digest, user, expires.max(now))
@@ -236,7 +297,7 @@ impl State {
     }
 
     /// Those who miss the deadline need their code most, so it outlasts that by the life of an invitation.
-    fn code_expiry(&self, campaign: CampaignId, issuer: Option<Issuer>) -> Option<Timestamp> {
+    pub(crate) fn code_expiry(&self, campaign: CampaignId, issuer: Option<Issuer>) -> Option<Timestamp> {
         let from = self.campaign(campaign)?.deadline.max(self.time);
         Some(self.capped_expiry(issuer, from.plus_ms(self.settings.invitation_days() * DAY_MS)))
     }

@@ -4,6 +4,7 @@ mod adfs;
 pub(crate) mod capabilities;
 pub mod dictionary;
 mod eap;
+pub(crate) mod former_name;
 pub(crate) mod index;
 mod ldap;
 mod privacyidea;

@@ -4,6 +4,8 @@
 //! after a right was taken away, it allows nothing. One entry makes the change, records it in the
 //! history, and remembers the request.
 
+use std::sync::Arc;
+
 use smol_str::SmolStr;
 
 use super::audit::{Audited, Reset};
@@ -41,6 +43,8 @@ pub struct Change {
     pub origin: ChangeOrigin,
     /// That file, if the change updates a user.
     pub file: Option<FileDigest>,
+    /// The id of the bulk action or import that it is a row of.
+    pub job: Option<Arc<str>>,
 }
 
 /// Whether a change comes from a file of users. If so, it is no restriction that later files must keep.
@@ -220,6 +224,7 @@ impl Change {
             Actor::Session { user, session } if subject.user == Some(user) => {
                 state.author_in(session, from)
             }
+            _ if self.job.is_some() || self.origin != ChangeOrigin::Manual => NoticeAuthor::Job,
             _ => NoticeAuthor::Administrator,
         };
         // The notice of a revert would go to the addresses that it removes.
@@ -245,6 +250,9 @@ impl Change {
         if let Some(record) = reverts {
             let after = Some(record.to_string().into());
             changes.push(FieldChange { field: "reverts".into(), before: None, after });
+        }
+        if let Some(job) = &self.job {
+            changes.push(FieldChange { field: "job".into(), before: None, after: Some(job.clone()) });
         }
         if let Some((edit, old)) = user_edit.zip(edited_user) {
             state.note_unconfirmed(edit, &old, self.file);

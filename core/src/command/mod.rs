@@ -191,6 +191,12 @@ mod login {
     pub(super) mod wrong_guess;
 }
 
+mod outbox {
+    pub(super) mod queue_fraud_report;
+    pub(super) mod retry_messages;
+    pub(super) mod track_messages;
+}
+
 mod policy {
     pub(super) mod exempt_user;
     pub(super) mod expiry;
@@ -458,6 +464,7 @@ commands! {
         https::renew_certificate::RenewCertificate => NoEffect,
         https::set_acme::SetAcme => Manual(Compare),
         https::set_eap_certificate::SetEapCertificate => Manual(ReplaceSecret),
+        outbox::retry_messages::RetryMessages => NoEffect,
         policy::exempt_user::ExemptUser => Traced,
         policy::put_policy::PutPolicy => Traced,
         policy::remove_policy::RemovePolicy => Traced,
@@ -563,6 +570,8 @@ commands! {
         login::record_incomplete::RecordIncomplete,
         login::redeem_login::RedeemLogin,
         login::start_challenge::StartChallenge,
+        outbox::queue_fraud_report::QueueFraudReport,
+        outbox::track_messages::TrackMessages,
         report::add_totals::AddTotals,
         report::note_coverage::NoteCoverage,
         report::note_report_mailed::NoteReportMailed,

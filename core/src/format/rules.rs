@@ -251,6 +251,15 @@ rules! {
         /// Only a long gap stops a legacy MFA server, and only until its review: see [`crate::gap`].
         reviews_gaps,
 
+        // Messages.
+        /// The state records how far each message is. An invitation keeps its seed, and stays that of a guest.
+        has_outbox,
+        /// The state keeps the former names of applications. An audit record names its job, and a test
+        /// sign-in its application.
+        keeps_record_context,
+        /// A user without a method has longer to add one.
+        extends_first_enrolment,
+
         // Upgrades.
         /// The owners get the notices of sensitive changes until somebody names recipients.
         notifies_owners,

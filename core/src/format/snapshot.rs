@@ -25,6 +25,7 @@ use crate::login::challenge::open_challenge::OpenChallenges;
 use crate::login::challenge::sms_dedup::{SeenSms, SmsDedup};
 use crate::login::memory::redemption::Redemptions;
 use crate::mutant::Mutant;
+use crate::outbox::Outbox;
 use crate::persistent_map::OrdMap;
 use crate::sha256::Sha256;
 use crate::state::State;
@@ -166,10 +167,14 @@ parts! { |state, side|
     6.. in state.gap_state => ended_epochs, decider, first_attempt, unsynced_tokens;
     6.. in state.gap_state => totp_fence where [times: State::lower_totp_fence];
     6.. in state.gap_state => review where [times: GapState::correct_time];
+    6.. in state.outbox => messages where [times: Outbox::correct_time, text];
+    6.. in state.outbox => providers where [times: Outbox::correct_time, text];
+    6.. in state.outbox => retried where [times: Outbox::correct_time], queued_count, address_changes;
+    6.. => guests, former_client_names where [text];
 
     // The fields that no row above stores as a whole.
     in_parts: gap_state, receipts, sources, backups, leases, application_names, groups, transactions, gateways,
-        deleted, totals, privileges, campaigns, fingerprints, restrictions, erasure, withheld;
+        deleted, totals, privileges, campaigns, fingerprints, restrictions, erasure, withheld, outbox;
     derived: client_index, user_names, names, respelled, serials, next_expiry;
     never_stored: fork;
 }

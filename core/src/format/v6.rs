@@ -14,8 +14,10 @@ use crate::access::permission::Permission;
 use crate::access::role::Grant;
 use crate::backup::{BackupSchedule, Backups, NodeBackups};
 use crate::campaign::Campaign;
-use crate::campaign::outreach::NewCode;
-use crate::client::{Client, ExemptionScope, LdapClient, PolicyRules, SamlClient, UserExemption};
+use crate::campaign::outreach::{EmailState, NewCode, Outreach};
+use crate::client::{
+    Client, ExemptionScope, LdapClient, PolicyRules, SamlClient, UserExemption, WebClient,
+};
 use crate::command::NoteRecoveryKeyShown;
 use crate::command::{
     AppliedRecord, Change, ChangeOrigin, Command, DecideLinks, DiscardToken, EndOtherSessions,
@@ -25,6 +27,7 @@ use crate::command::{
 use crate::command::{
     CloseGap, ConfirmRecoveryKey, NoteBackup, NoteJournal, ScheduleBackups, StartBackups,
 };
+use crate::command::{InviteApp, LoginClaim, QueueFraudReport, RetryMessages, TrackMessages};
 use crate::command::{NoteExposure, Reinstate};
 use crate::data_key::Secret;
 use crate::fingerprint::{FormerToken, SecretFingerprint};
@@ -33,11 +36,18 @@ use crate::gap::review::{Review, ReviewItem};
 use crate::gap::{Gap, GapCause, GapState, TotpFence};
 use crate::gateway::{AccountingEvent, GatewaySession};
 use crate::id::{
-    AccessId, CampaignId, ClientId, DeviceId, GroupId, ObjectId, PolicyId, SourceId, UserId,
+    AccessId, CampaignId, ClientId, DeviceId, GroupId, ObjectId, PolicyId, ProviderId, SourceId,
+    UserId,
 };
 use crate::login::attempt::Reason;
 use crate::node::NodeId;
+use crate::outbox::limits::SendingLimits;
+use crate::outbox::usage::{BulkRun, ProviderUsage};
+use crate::outbox::{
+    FraudDetails, MessageId, MessageRecord, MessageStatus, Outbox, Priority, SendOutcome, Topic,
+};
 use crate::persistent_map::OrdMap;
+use crate::provider::ProviderFields;
 use crate::rewind::{UserLoss, Withheld, WithheldId};
 use crate::sealed::Sealed;
 use crate::settings::Value;
@@ -53,6 +63,7 @@ use crate::user::erasure::identity::{Identity, UndoneImport};
 use crate::user::first_method::InvitationRequests;
 use crate::user::import::UsedUp;
 use crate::user::name_index::FullName;
+use crate::user::notice::NoticeAuthor;
 use crate::user::restriction::UserRestrictions;
 use crate::user::unconfirmed::{FileDigest, Narrowing, Unconfirmed};
 use crate::web::EntraAccount;
@@ -75,6 +86,9 @@ additions! { V6:
         430 => Reinstate(Reinstate),
         431 => NoteExposure(NoteExposure),
         470 => NoteRecoveryKeyShown(NoteRecoveryKeyShown),
+        480 => TrackMessages(TrackMessages),
+        481 => RetryMessages(RetryMessages),
+        482 => QueueFraudReport(QueueFraudReport),
     }
 
     enum Permission {
@@ -109,6 +123,7 @@ additions! { V6:
     struct Change {
         origin: ChangeOrigin,
         file: Option<FileDigest>,
+        job: Option<Arc<str>> where [text],
     }
 
     struct UserChange {
@@ -135,6 +150,7 @@ additions! { V6:
 
     enum Reason {
         410 => AwaitingSync,
+        480 => NotInDirectory,
     }
 
     struct UseKey {
@@ -149,6 +165,37 @@ additions! { V6:
 
     struct Activation {
         requests: Option<InvitationRequests> where [times: State::correct_time],
+        seed: Option<[u8; 16]>,
+        nominal_expiry: Option<Timestamp> where [times: State::correct_time],
+    }
+
+    struct InviteApp {
+        seed: Option<[u8; 16]>,
+        email: Option<Priority>,
+    }
+
+    struct ProviderFields {
+        limits: SendingLimits,
+    }
+
+    struct Outreach {
+        sent: Option<Timestamp> where [times: State::correct_time],
+    }
+
+    enum EmailState {
+        480 => Unconfirmed,
+    }
+
+    enum NoticeAuthor {
+        480 => Job,
+    }
+
+    struct LoginClaim {
+        test: Option<Arc<str>> where [text],
+    }
+
+    struct WebClient {
+        launch_url: Arc<str> where [text],
     }
 
     struct LdapClient {
@@ -408,6 +455,96 @@ layouts! { V6:
 
     struct TakeOverKey {
         key: AccessId,
+    }
+
+    struct TrackMessages {
+        failures: Vec<(ProviderId, Arc<str>)> where [text],
+        ended: Vec<(MessageId, SendOutcome)> where [times: "it is only compared", text],
+        started: Vec<(MessageId, Priority)>,
+    }
+
+    struct RetryMessages {}
+
+    struct QueueFraudReport {
+        user: UserId,
+        details: Arc<FraudDetails> where [text],
+    }
+
+    struct MessageId {
+        user: Option<UserId>,
+        topic: Topic,
+    }
+
+    enum Topic {
+        0 => Invitation,
+        1 => SyncInvitation,
+        2 => Reminder,
+        3 => Campaign(CampaignId),
+        4 => Notice(u64, u8),
+        5 => FraudReport(u64, u64),
+        6 => Report(u32, u32, u64),
+        7 => Alert(u64),
+    }
+
+    enum Priority {
+        0 => Security,
+        1 => Requested,
+        2 => Bulk,
+    }
+
+    struct MessageRecord {
+        priority: Priority,
+        status: MessageStatus,
+        queued: Timestamp where [times: Outbox::correct_time],
+        updated: Timestamp where [times: Outbox::correct_time],
+        deferrals: u32,
+        failed: Option<Timestamp> where [times: Outbox::correct_time],
+        may_have_arrived: bool,
+        reason: Arc<str> where [text],
+        fraud: Option<Arc<FraudDetails>> where [text],
+    }
+
+    enum MessageStatus {
+        0 => Waiting,
+        1 => Sending,
+        2 => Deferred,
+        3 => Sent,
+        4 => Rejected,
+        5 => Unconfirmed,
+    }
+
+    struct FraudDetails {
+        username: Arc<str> where [text],
+        application: Arc<str> where [text],
+        remote: Arc<str> where [text],
+    }
+
+    enum SendOutcome {
+        0 => Accepted(ProviderId, u32),
+        1 => Unconfirmed(Arc<str>) where [text],
+        2 => Deferred(Arc<str>) where [text],
+        3 => Rejected(Arc<str>) where [text],
+        4 => ProviderFailed(ProviderId, Arc<str>) where [text],
+        5 => Postponed,
+        6 => Dropped(Timestamp) where [times: "it is only compared"],
+    }
+
+    struct ProviderUsage {
+        slots: Arc<[(Timestamp, u32)]> where [times: Outbox::correct_time],
+        accepted: Timestamp where [times: Outbox::correct_time],
+        failure: Option<(Timestamp, Arc<str>)> where [times: Outbox::correct_time, text],
+        run: BulkRun where [times: Outbox::correct_time],
+    }
+
+    struct BulkRun {
+        first: Timestamp where [times: Outbox::correct_time],
+        last: Timestamp where [times: Outbox::correct_time],
+        count: u32,
+    }
+
+    struct SendingLimits {
+        per_minute: Option<u32>,
+        per_day: Option<u32>,
     }
 
     struct NoteKeyOwners {

@@ -259,7 +259,8 @@ fn is_any_redirected(before: &[ProviderEntry], after: &[ProviderEntry]) -> bool 
         new.is_none_or(|(_, new)| {
             let name = old.fields.name.clone();
             let gets_updates = old.fields.gets_updates;
-            ProviderFields { name, gets_updates, ..new.fields.clone() } != old.fields
+            let limits = old.fields.limits;
+            ProviderFields { name, gets_updates, limits, ..new.fields.clone() } != old.fields
         })
     })
 }

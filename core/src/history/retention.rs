@@ -227,7 +227,7 @@ impl State {
         self.attempts.anonymise_before(since);
         self.events.forget_before(since);
         // These drop their old entries only when a new one comes, which may be never.
-        self.notices.forget_expired(self.time);
+        self.notices.forget_expired(self.time, self.rules());
         self.receipts.forget_expired(self.time);
         self.recent_logins.forget_old(since);
         self.browsers.forget_expired(self.time);

@@ -302,6 +302,9 @@ pub enum Reason {
     /// No source that the client asks knows a password of the user.
     #[error("user has no password")]
     PasswordMissing,
+    /// The user has a local password, but the client asks only directories, and none knows the user.
+    #[error("user is not in the application's directories")]
+    NotInDirectory,
     /// The directory refuses the password because it has expired.
     #[error("password expired")]
     PasswordExpired,

@@ -490,6 +490,7 @@ fn try_revert(
     let change = Change {
         request: RequestId(request),
         since: u64::MAX,
+        job: None,
         actor: reviewer.clone(),
         from: SmolStr::default(),
         command: Box::new(command.clone().into()),

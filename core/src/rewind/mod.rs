@@ -162,6 +162,7 @@ fn combined(earlier: State, last: State) -> State {
 
         // Temporary ways in, which the restore ends.
         activations: earlier.activations,
+        guests: earlier.guests.intersection(last.guests),
         enrolments: earlier.enrolments,
         recent_logins: earlier.recent_logins,
         browsers: earlier.browsers,
@@ -195,6 +196,8 @@ fn combined(earlier: State, last: State) -> State {
         requirements: last.requirements,
         events: last.events,
         notices: last.notices,
+        outbox: last.outbox,
+        former_client_names: last.former_client_names,
         history: last.history,
         forwarded: last.forwarded,
         audit_notices: last.audit_notices,

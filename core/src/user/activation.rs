@@ -14,13 +14,14 @@ use crate::campaign::outreach::CampaignCode;
 use crate::client::{PORTAL, Source};
 use crate::id::{DeviceId, UserId};
 use crate::limits::{ACTIVATION_MS, ACTIVATIONS_MAX, USERS_MAX};
+use crate::outbox::{MessageId, Topic};
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::{DAY_MS, Timestamp};
 use crate::user::User;
 use crate::user::first_method::InvitationRequests;
 use crate::user::method_kind::MethodKind;
-use crate::user::reminder::Reminder;
+use crate::user::reminder::{CodeSeed, Reminder};
 
 /// A digest of a code. Only nodes can make it.
 pub type CodeDigest = [u8; 32];
@@ -46,6 +47,10 @@ pub struct Activation {
     pub chooses_password: bool,
     /// The emails with it that its user has requested in the portal.
     pub requests: Option<InvitationRequests>,
+    /// From this the nodes derive the code again, for its email or a letter.
+    pub seed: Option<CodeSeed>,
+    /// When it would have expired, had its email not waited in the outbox. A review knows it by this time.
+    pub nominal_expiry: Option<Timestamp>,
 }
 
 impl Activation {
@@ -61,6 +66,8 @@ impl Activation {
             campaign: None,
             chooses_password: false,
             requests: None,
+            seed: None,
+            nominal_expiry: None,
         }
     }
 
@@ -183,8 +190,35 @@ impl Activations {
 impl State {
     /// Adds a code in place of the user's earlier one.
     pub(crate) fn invite(&mut self, activation: Activation) {
+        let Activation { user, digest, .. } = activation;
+        // Nobody has asked for an email with the new code.
+        if self.activations.by_user.get(&user) != Some(&digest) {
+            self.outbox.messages.remove(&MessageId::to(user, Topic::Invitation));
+        }
         let max = self.invitations_max();
         self.activations.invite(activation, self.time, max);
+    }
+
+    /// Lets an invitation that has waited among bulk last from now on, because its email goes out now.
+    pub(crate) fn restart_queued_invitation(&mut self, user: UserId) {
+        let open = self.activations.of_user(user, self.time).copied();
+        let Some(open) = open.filter(|it| it.nominal_expiry.is_some()) else { return };
+        let usual = self.time.plus_ms(self.settings.invitation_days() * DAY_MS);
+        let of_campaign = open.campaign.and_then(|it| self.code_expiry(it.campaign, open.issuer));
+        let expires = of_campaign.unwrap_or_else(|| self.capped_expiry(open.issuer, usual));
+        self.invite(Activation { expires, ..open });
+    }
+
+    /// Whether `id` was invited as a guest, and has yet to choose a password. Any other invitation would
+    /// enrol a user who can never sign in.
+    pub fn awaits_password(&self, id: UserId) -> bool {
+        (self.guests.contains_key(&id) || self.has_guest_code(id))
+            && self.user(id).is_some_and(|user| self.password_choice_obstacle(user).is_none())
+    }
+
+    /// Whether the code of `user` lets its holder choose the password.
+    pub fn has_guest_code(&self, user: UserId) -> bool {
+        self.activations.of_user(user, self.time).is_some_and(|it| it.chooses_password)
     }
 
     pub(crate) fn invitations_max(&self) -> usize {

@@ -39,11 +39,15 @@ impl State {
         let devices = self.devices_of(user).map(|(_, it)| (it.label.clone(), it.oath().cloned()));
         let has_role = !self.grants(id).is_empty();
         let is_invited = self.activations.invites(id, self.time);
-        Some(sha256(self.format().encode(&(
-            record,
-            Vec::from_iter(devices),
-            (has_role, is_invited),
-        ))))
+        let format = self.format();
+        let mut bytes = format.encode(&(record, Vec::from_iter(devices), (has_role, is_invited)));
+        // These tables are empty for a new user, and then add nothing.
+        bytes.extend(self.notes(id).iter().flat_map(|note| note.text.bytes()));
+        bytes.extend(self.deletion_hold(id).map(|_| b'h'));
+        bytes.extend(self.exemptions_of(id).map(|_| b'e'));
+        bytes.extend(self.entra_links.of(id).map(|_| b'l'));
+        bytes.extend(self.unexpired_pass(id, self.time).map(|_| b'p'));
+        Some(sha256(bytes))
     }
 }
 
@@ -58,6 +62,8 @@ impl People {
                     == (&after.name, &after.names, &after.profile, &after.devices)
                     && (before.enabled, &before.block, &before.bypass)
                         == (after.enabled, &after.block, &after.bypass)
+                    && (before.has_enrolled, before.password.is_some(), before.is_leaver())
+                        == (after.has_enrolled, after.password.is_some(), after.is_leaver())
                     && locks(before) == locks(after)
                     && closed_at(before) == closed_at(after)
                     && origin(before) == origin(after)

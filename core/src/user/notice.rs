@@ -2,15 +2,16 @@
 //!
 //! Somebody who has taken over a session, or has deceived a help desk, may change the methods. So the
 //! person hears of it by mail and by text, at the addresses that were known before the change, and can
-//! object by a link. The leader sends each notice; the log says which were sent. If the leader dies
-//! meanwhile, the next one may send a notice again, but none is lost.
+//! object by a link. The [outbox](crate::outbox) sends each notice.
 
 use std::sync::Arc;
 
 use crate::factor::Factor;
+use crate::format::Rules;
 use crate::id::{AccessId, DeviceId, UserId};
 use crate::limits::{NOTICE_MS, NOTICES_MAX, USER_NOTICES_MAX};
 use crate::login::browser::Browser;
+use crate::outbox::QUEUE_MS;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -58,6 +59,8 @@ pub enum NoticeAuthor {
     Source,
     /// Somebody who holds the phone with the app.
     App,
+    /// An administrator, with a bulk action or an import.
+    Job,
 }
 
 /// A method that a change has removed.
@@ -153,6 +156,11 @@ impl Notices {
         self.by_number.get(&number)
     }
 
+    /// Changes whenever there is a new one.
+    pub fn next_number(&self) -> u64 {
+        self.next
+    }
+
     /// Those that nobody has sent yet, the oldest first.
     pub fn unsent(&self) -> impl Iterator<Item = (u64, &Arc<Notice>)> {
         self.unsent.iter().filter_map(|(&number, ())| Some((number, self.get(number)?)))
@@ -164,10 +172,11 @@ impl Notices {
         all.take_while(move |((whose, _), ())| *whose == user).map(|(&(_, number), ())| number)
     }
 
-    /// Forgets the notices whose links have expired at `now`.
-    pub(crate) fn forget_expired(&mut self, now: Timestamp) {
+    /// Forgets the notices whose links have expired at `now`, unless they still wait in the outbox.
+    pub(crate) fn forget_expired(&mut self, now: Timestamp, rules: Rules) {
+        let unsent_ms = if rules.has_outbox { QUEUE_MS } else { NOTICE_MS };
         while let Some(&(first, ref oldest)) = self.by_number.get_min()
-            && now.ms_since(oldest.time) >= NOTICE_MS
+            && now.ms_since(oldest.time) >= if oldest.is_sent { NOTICE_MS } else { unsent_ms }
         {
             self.remove(first);
         }
@@ -310,7 +319,7 @@ impl State {
         if let Some(displaced) = displaced {
             self.notices.remove(displaced);
         }
-        self.notices.forget_expired(notice.time);
+        self.notices.forget_expired(notice.time, self.rules());
         self.notices.insert(number, Arc::new(notice));
     }
 

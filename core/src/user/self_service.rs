@@ -8,7 +8,7 @@ use crate::access::Access;
 use crate::client::CONSOLE;
 use crate::command::{Countable, Refusal, check_count};
 use crate::id::{AccessId, DeviceId, UserId};
-use crate::limits::{ENROLMENT_MS, SECOND_FACTOR_MS, USER_DEVICES_MAX};
+use crate::limits::{ENROLMENT_MS, FIRST_METHOD_MS, SECOND_FACTOR_MS, USER_DEVICES_MAX};
 use crate::login::attempt::Acceptance;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -191,14 +191,21 @@ impl State {
     pub fn may_change_methods(&self, user: UserId, session: AccessId) -> bool {
         let access = self.own_access(user, session);
         access.filter(|access| access.web.is_none()).is_some_and(|access| {
-            let is_new = self.time.ms_since(access.since) < ENROLMENT_MS;
+            let is_extended = self.rules().extends_first_enrolment;
+            let limit_ms = if is_extended { FIRST_METHOD_MS } else { ENROLMENT_MS };
+            let is_new = self.time.ms_since(access.since) < limit_ms;
             let enrols = || self.password_enrols(user, access) || self.old_server_enrols(access);
             !self.is_limited(session) && (self.has_shown(access) || (is_new && enrols()))
         })
     }
 
     fn has_shown(&self, access: &Access) -> bool {
-        access.shown.is_some_and(|at| self.time.ms_since(at) < SECOND_FACTOR_MS)
+        // Somebody without a method has nothing to show again, and may have to install an app first.
+        let user = access.person().and_then(|id| self.user(id));
+        let is_first = self.rules().extends_first_enrolment
+            && user.is_some_and(|user| !self.devices_of(user).any(|(_, it)| it.is_everyday()));
+        let limit_ms = if is_first { FIRST_METHOD_MS } else { SECOND_FACTOR_MS };
+        access.shown.is_some_and(|at| self.time.ms_since(at) < limit_ms)
     }
 
     /// Whether this login has shown a second factor that may change methods. Those of an administrator

@@ -66,6 +66,7 @@ pub(crate) fn change_by(actor: Actor, request: u64, command: Command) -> Command
         command: Box::new(command),
         origin: ChangeOrigin::Manual,
         file: None,
+        job: None,
     };
     change.into()
 }
@@ -126,6 +127,7 @@ pub(crate) fn put_provider(n: u8, name: &str, gateway: Gateway) -> PutProvider {
         gateway,
         mail: Default::default(),
         gets_updates: false,
+        limits: Default::default(),
     };
     PutProvider { id: ProviderId([n; 16]), fields }
 }
@@ -301,6 +303,7 @@ pub(crate) fn conclude(request: u64, finding: Finding) -> LoginClaim {
         typed: Default::default(),
         node: None,
         gateway_session: None,
+        test: None,
     }
 }
 

@@ -34,6 +34,8 @@ pub struct WebClient {
     pub group_filter: Arc<[Arc<str>]>,
     /// Whether a sign-in with a passkey is called phishing-resistant, also if the request does not ask.
     pub signals_phishing_resistance: bool,
+    /// Where users open it. Empty: the portal does not list it.
+    pub launch_url: Arc<str>,
 }
 
 /// How a web application asks.
@@ -112,6 +114,7 @@ impl WebClient {
             protocol,
             group_filter: Arc::default(),
             signals_phishing_resistance: false,
+            launch_url: Arc::default(),
         }
     }
 
@@ -121,6 +124,14 @@ impl WebClient {
             .map_err(Violation::at("groups"))?;
         check_list("group filters", &self.group_filter, |it| check_name("a group filter", it))
             .map_err(Violation::at("group_filter"))?;
+        if !self.launch_url.is_empty() {
+            // Single-page applications have their start page behind a number sign.
+            let page = self.launch_url.split('#').next().unwrap_or_default();
+            let is_plain = self.launch_url.len() <= WEB_URL_BYTES_MAX
+                && !self.launch_url.contains(|it: char| it.is_control() || it.is_whitespace());
+            let checked = if is_plain { check_url(page) } else { invalid("the URL is invalid") };
+            checked.map_err(Violation::at("launch_url"))?;
+        }
         if !policy.allowed_groups.is_empty() {
             return Err(Violation::new(
                 "allowed_groups",

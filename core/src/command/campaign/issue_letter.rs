@@ -9,8 +9,8 @@ use crate::command::{Apply, InviteApp, Moment, Refusal};
 use crate::id::{CampaignId, UserId};
 use crate::state::State;
 
-/// Records a letter to a remaining member of a campaign. Its code replaces the user's earlier one, so
-/// a lost letter stops working.
+/// Records a letter to a remaining member of a campaign. If its code is a new one, a lost letter stops
+/// working, and the campaign emails the new link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IssueLetter {
     /// The campaign.
@@ -36,7 +36,13 @@ impl Apply for IssueLetter {
             return Err(Refusal::CampaignInvalid(reason.into()));
         }
         if state.gets_campaign_code(user) {
+            let open = state.activations.of_user(user, at.now);
+            let ends_link = open.is_some_and(|it| it.digest != code.digest)
+                && state.outreach(campaign, user).last_sent().is_some();
             state.issue_campaign_code(campaign, user, code, at.issuer);
+            if ends_link && state.rules().has_outbox {
+                state.email_again(campaign, user);
+            }
         }
         state.change_outreach(campaign, user, |outreach| outreach.printed = Some(at.now));
         Ok(())
@@ -45,6 +51,10 @@ impl Apply for IssueLetter {
 
 impl Audited for IssueLetter {
     fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
+        // Anyone who sees a guest's code can then sign in as the guest.
+        if state.has_guest_code(self.user) && state.rules().has_outbox {
+            state.check_permission(actor, Permission::EditUsers, Some(self.user))?;
+        }
         state.check_permission(actor, Self::PERMISSION, Some(self.user))
     }
 

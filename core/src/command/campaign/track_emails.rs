@@ -41,7 +41,11 @@ impl Apply for TrackEmails {
                 state.issue_campaign_code(campaign, user, code, Some(Issuer::Host));
             }
             let email = Some((at.now, EmailState::Claimed));
-            state.change_outreach(campaign, user, |outreach| outreach.email = email);
+            let keeps_sent = state.rules().has_outbox;
+            state.change_outreach(campaign, user, |outreach| {
+                outreach.sent = outreach.last_sent().filter(|_| keeps_sent);
+                outreach.email = email;
+            });
         }
         Ok(())
     }
@@ -51,8 +55,10 @@ fn settle(state: &mut State, campaign: CampaignId, user: UserId, result: EmailSt
     let earlier = state.outreach(campaign, user);
     let Some((time, EmailState::Claimed)) = earlier.email else { return };
     let sent = u32::from(result == EmailState::Sent);
+    let accepted = (result == EmailState::Sent && state.rules().has_outbox).then_some(state.time);
     state.change_outreach(campaign, user, |outreach| {
         outreach.email = Some((time, result));
+        outreach.sent = accepted.or(outreach.sent);
         outreach.emails = outreach.emails.saturating_add(sent);
     });
     if let Some(status) = state.campaigns.statuses.get_mut(&campaign) {

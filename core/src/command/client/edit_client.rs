@@ -39,6 +39,9 @@ impl Apply for EditClient {
         };
         let old = client.clone();
         store_client(state, at, put, capabilities)?;
+        if state.client(put.id).is_some_and(|new| new.name != old.name) {
+            state.note_former_client_name(put.id, old.name.clone());
+        }
         end_what_rests_on(state, put.id, &old);
         state.follow_gateway_client(put.id, &old);
         state.capabilities.retain_addresses(put.id, |address| {

@@ -36,6 +36,7 @@ impl Apply for RemoveClient {
 /// Removes the client `id`, if there is one, with its keys and all that it has granted.
 pub(crate) fn delete_application(state: &mut State, at: Moment, id: ClientId) {
     let Some(old) = state.remove_client(id) else { return };
+    state.note_former_client_name(id, old.name.clone());
     state.follow_gateway_client(id, &old);
     state.accesses.end_keys_of(id);
     state.accesses.at_clients.end_at(id, |_| true);

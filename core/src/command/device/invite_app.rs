@@ -8,11 +8,14 @@ use crate::command::audit::{Audited, Subject};
 use crate::command::{Apply, Moment, Refusal};
 use crate::history::event::UserEventKind;
 use crate::id::{DeviceId, UserId};
+use crate::outbox::{MessageId, Priority, QUEUE_MS, Topic};
 use crate::state::State;
 use crate::time::DAY_MS;
 use crate::user::activation::{Activation, CodeDigest};
+use crate::user::reminder::CodeSeed;
 
-/// Stores a code that enrols an app.
+/// Stores a code that enrols an app. If it is the one that the user has, that lasts longer, and allows what
+/// it did.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InviteApp {
     /// Digest of the code.
@@ -27,6 +30,10 @@ pub struct InviteApp {
     pub replaces: Option<DeviceId>,
     /// Whether the code also lets a guest choose a local password.
     pub chooses_password: bool,
+    /// The seed of the code.
+    pub seed: Option<CodeSeed>,
+    /// The priority with which the outbox emails it. `None`: it does not.
+    pub email: Option<Priority>,
 }
 
 impl InviteApp {
@@ -36,7 +43,7 @@ impl InviteApp {
 
 impl Apply for InviteApp {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
-        let Self { digest, user, ref by, for_ms, replaces, chooses_password } = *self;
+        let Self { digest, user, ref by, for_ms, replaces, chooses_password, seed, email } = *self;
         let record = state.user(user).ok_or(Refusal::UserUnknown)?;
         if replaces.is_some_and(|old| !record.devices.contains(&old)) {
             return Err(Refusal::DeviceUnknown);
@@ -57,13 +64,33 @@ impl Apply for InviteApp {
         } else {
             is_for_portal.then(|| at.now.plus_ms(DAY_MS))
         };
-        state.invite(Activation {
-            replaces,
-            issuer: at.issuer,
-            portal_only_from,
-            chooses_password,
-            ..Activation::new(digest, user, expires)
-        });
+        let open = state.activations.of_user(user, at.now).copied();
+        let mut invitation = match open.filter(|it| it.digest == digest && seed.is_some()) {
+            Some(open) => {
+                let expires = state.capped_expiry(open.issuer, expires).max(open.expires);
+                Activation { expires, seed, ..open }
+            }
+            None => Activation {
+                replaces,
+                issuer: at.issuer,
+                portal_only_from,
+                chooses_password,
+                seed,
+                ..Activation::new(digest, user, expires)
+            },
+        };
+        if email == Some(Priority::Bulk) {
+            let latest = state.capped_expiry(invitation.issuer, expires.plus_ms(QUEUE_MS));
+            invitation.nominal_expiry = Some(expires);
+            invitation.expires = invitation.expires.max(latest);
+        }
+        state.invite(invitation);
+        if let Some(priority) = email {
+            state.outbox.queue(MessageId::to(user, Topic::Invitation), priority, None, at.now);
+        }
+        if chooses_password && state.rules().has_outbox {
+            state.guests.insert(user, ());
+        }
         state.record_event(at.now, user, by, UserEventKind::AppInvited);
         Ok(())
     }

@@ -24,6 +24,7 @@ impl Apply for WithdrawInvitation {
         let Self { user } = *self;
         state.user(user).ok_or(Refusal::UserUnknown)?;
         state.activations.withdraw(user);
+        state.guests.remove(&user);
         Ok(())
     }
 }

@@ -62,6 +62,8 @@ pub struct LoginClaim {
     pub node: Option<NodeId>,
     /// The session that an accept opens at the gateway, if the application uses Disconnect.
     pub gateway_session: Option<Arc<SessionDescription>>,
+    /// For an administrator's test: of what, and by whom.
+    pub test: Option<Arc<str>>,
 }
 
 /// What `apply` must know about the user's input to count it. It never sees the input itself.

@@ -42,7 +42,7 @@ pub(super) fn is_outdated(
         | Reason::PasscodeLocked => user.is_some(),
         // A missing password matters only if the client asks for it. Only the node knows which
         // client a test in the console is about, so its finding stands.
-        Reason::PasswordMissing => {
+        Reason::PasswordMissing | Reason::NotInDirectory => {
             let asks = |(policy, user): (&ClientPolicy, &Arc<User>)| {
                 policy.first_factor.sources_for(state, user).contains(&Source::Local)
             };

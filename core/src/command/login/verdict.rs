@@ -166,7 +166,11 @@ fn record(
     };
     state.follow_verification(&attempt);
     state.journal(|| JournalItem::Login { attempt: attempt.clone(), first });
-    store(state, attempt)
+    let number = store(state, attempt);
+    if let Some(test) = &command.test {
+        state.note_explanation(number, test.clone());
+    }
+    number
 }
 
 /// Adds an attempt to the state and to the history. Returns its number.

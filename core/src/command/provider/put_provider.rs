@@ -67,6 +67,8 @@ pub(super) fn store_provider(
     check_mail(fields)?;
     let provider = Provider { added, revision: at.index, fields: fields.clone() };
     state.providers.insert(*id, Arc::new(provider));
+    // The failure was that of its earlier settings.
+    state.outbox.providers.get_mut(id).into_iter().for_each(|usage| usage.failure = None);
     Ok(())
 }
 

@@ -21,6 +21,7 @@ impl RemoveProvider {
 
 impl Apply for RemoveProvider {
     fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
+        state.outbox.providers.remove(&self.provider);
         state.providers.remove(&self.provider).map(drop).ok_or(Refusal::ProviderUnknown)
     }
 }

@@ -14,9 +14,8 @@ use crate::sync::InvitationState;
 use crate::time::Timestamp;
 use crate::user::activation::{Activation, CodeDigest};
 
-/// Stores the codes of those users whose invitation is still pending. The proposer mails the codes
-/// that it then finds in the state, and proposes [`NoteInvited`](crate::command::NoteInvited). If it
-/// dies in between, the next leader replaces these codes: no invitation is lost, and only one works.
+/// Stores the codes of those users whose invitation is still pending. The outbox mails the codes
+/// that it then finds in the state, and proposes [`NoteInvited`](crate::command::NoteInvited).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InvitePeople {
     /// The source.

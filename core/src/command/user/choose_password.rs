@@ -33,6 +33,7 @@ impl Apply for ChoosePassword {
         let user = state.user_mut(id).ok_or(Refusal::UserUnknown)?;
         set_password(user, Some(&self.password), at, next_attempt);
         state.activations.end_password_choice(&self.digest);
+        state.guests.remove(&id);
         record_traced_own_change(state, at, id, "user.password", subject, &before, tracer);
         Ok(())
     }

@@ -8,9 +8,8 @@ use crate::state::State;
 use crate::user::activation::{Activation, CodeDigest};
 use crate::user::reminder::{CodeSeed, Reminder};
 
-/// Counts a reminder as sent, if it is due. Only the proposer whose entry is not refused sends it. So
-/// no reminder goes out twice. If that node dies before it has sent the mail, the person waits for
-/// the next one.
+/// Counts a reminder that is due, and makes its code if the earlier one has expired. The outbox has its record by
+/// then, and sends it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClaimReminder {
     /// The person.

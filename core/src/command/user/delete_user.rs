@@ -76,6 +76,8 @@ pub(crate) fn delete_account(state: &mut State, at: Moment, id: UserId) {
     state.help_calls.remove(&id);
     state.campaigns.forget_user(id);
     state.notices.forget(id);
+    state.outbox.forget_user(id);
+    state.guests.remove(&id);
     state.entra_links.remove_all_of(id);
     state.end_exemptions(|user, _| user == id);
     match kept.zip(state.users.remove(&id)) {

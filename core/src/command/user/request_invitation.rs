@@ -5,18 +5,19 @@ use crate::command::{Apply, Moment, Refusal};
 use crate::history::record::{Event, Record};
 use crate::id::UserId;
 use crate::node::NodeId;
+use crate::outbox::{MessageId, Priority, Topic};
 use crate::state::State;
 use crate::time::DAY_MS;
 use crate::user::activation::Activation;
 use crate::user::first_method::InvitationRequests;
 
-/// Lets a node email an invitation to a user who has shown the password. It never replaces an invitation:
+/// Queues an invitation to a user who has shown the password. It never replaces an invitation:
 /// somebody who knows the password must not be able to void a letter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestInvitation {
     /// The user.
     pub user: UserId,
-    /// The node that will send the email.
+    /// The node that has got the request.
     pub node: NodeId,
     /// The code of the user's invitation, or a new one if there is none.
     pub code: NewCode,
@@ -44,8 +45,11 @@ impl Apply for RequestInvitation {
         state.invite(Activation {
             portal_only_from: Some(at.now),
             requests: Some(InvitationRequests { seed: code.seed, latest: at.now, count }),
+            seed: Some(code.seed),
             ..invitation
         });
+        let email = MessageId::to(user, Topic::Invitation);
+        state.outbox.queue(email, Priority::Requested, None, at.now);
         state.add_record(Record::Event(Box::new(Event {
             about,
             user: Some(user),

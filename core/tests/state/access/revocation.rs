@@ -47,6 +47,7 @@ impl Replica {
             command,
             origin: Default::default(),
             file: None,
+            job: None,
         }
         .into()
     }

@@ -397,6 +397,7 @@ fn exact_commands() -> Vec<(&'static str, Command)> {
                 command: Box::new(GrantRoles { user: user_id(30), grants: Vec::new() }.into()),
                 origin: Default::default(),
                 file: None,
+                job: None,
             }
             .into(),
         ),
@@ -475,7 +476,7 @@ fn exact_commands() -> Vec<(&'static str, Command)> {
                 by: "root".into(),
                 for_ms: 600_000,
                 replaces: Some(device_id(63)),
-                chooses_password: false,
+                chooses_password: false, seed: None, email: None,
             }
             .into(),
         ),

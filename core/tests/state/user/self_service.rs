@@ -575,7 +575,7 @@ fn the_old_phone_ends_when_the_invited_one_is_there() {
             by: "desk".into(),
             for_ms: 600_000,
             replaces: Some(device_id(old)),
-            chooses_password: false,
+            chooses_password: false, seed: None, email: None,
         }
         .into()
     };
@@ -611,7 +611,7 @@ fn a_withdrawn_invitation_enrols_nothing_and_replaces_nothing() {
         by,
         for_ms: 600_000,
         replaces: Some(old),
-        chooses_password: false,
+        chooses_password: false, seed: None, email: None,
     }
     .into();
     assert_eq!(replica.apply(instead), Applied::Done);
@@ -762,6 +762,7 @@ fn what_a_thief_has_begun_ends_when_an_administrator_steps_in() {
             command: Box::new(command.clone()),
             origin: Default::default(),
             file: None,
+            job: None,
         };
         assert_eq!(replica.apply(Command::Change(change)), Applied::Done);
         let verdict = replica.verdict(tries(5, 9, 0));

@@ -189,7 +189,7 @@ impl Action {
                     by: by(),
                     for_ms,
                     replaces: None,
-                    chooses_password: false,
+                    chooses_password: false, seed: None, email: None,
                 }
                 .into()
             }
