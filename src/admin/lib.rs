@@ -8,6 +8,7 @@ mod background;
 mod claims_preview;
 mod configuration;
 mod dispatcher;
+mod outbox;
 mod peer;
 mod personal_data;
 mod review;
@@ -33,6 +34,7 @@ pub use watchword_admin_kit::address::host_and_port;
 pub use watchword_admin_kit::caller::record_version::Precondition;
 
 pub use watchword_admin_kit::freshness::Freshness;
+pub use watchword_admin_kit::history::audit::linked_view as audit_view;
 pub use watchword_admin_kit::history::refusal_advice::advice_at as refusal_advice;
 pub use watchword_admin_kit::hook::Hook;
 pub use watchword_admin_kit::host::Host;

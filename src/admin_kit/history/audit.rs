@@ -1,8 +1,10 @@
 //! The record of changes, as administrators read it.
 
+use std::collections::BTreeMap;
 use std::iter::once;
 use std::ops::{ControlFlow, Range};
 
+use data_encoding::HEXLOWER;
 use watchword_api::{
     self as api, ActorKind, AuditQuery, AuditTarget, AuditTargetKind, AuditView, FieldView,
     Records, page_size,
@@ -17,11 +19,13 @@ use watchword_core::history::History;
 use watchword_core::history::record::{Event, FieldChange, Record};
 use watchword_core::history::retention::Log;
 use watchword_core::history::secret::without_secret;
+use watchword_core::id::{ClientId, DirectoryId, PolicyId};
 use watchword_core::revert::RecordKey;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use super::NodeHistory;
+use super::attempt::last_client_name;
 use super::statistics::change_index::ChangeFilter;
 use super::user_records::RecordOwner;
 use crate::find::find_user;
@@ -221,6 +225,7 @@ pub fn view(number: u64, event: &Event) -> AuditView {
         request: event.request.map(|request| request.to_string()).unwrap_or_default(),
         sync_source: sync_source(event),
         target: None,
+        names: BTreeMap::new(),
     }
 }
 
@@ -228,7 +233,21 @@ pub fn view(number: u64, event: &Event) -> AuditView {
 pub fn linked_view(state: &State, number: u64, event: &Event) -> AuditView {
     let traced = event.trace.as_ref().and_then(|trace| trace.subject.clone());
     let record = event.user.map(RecordKey::User).or(traced);
-    AuditView { target: record.and_then(|record| target(state, &record)), ..view(number, event) }
+    let target = record.and_then(|record| target(state, &record));
+    AuditView { target, names: names(state, event), ..view(number, event) }
+}
+
+fn names(state: &State, event: &Event) -> BTreeMap<String, String> {
+    let values = event.changes.iter().flat_map(|change| change.before.iter().chain(&change.after));
+    let ids = values.flat_map(|value| value.split(", ")).filter(|id| id.len() == 32);
+    ids.filter_map(|id| Some((id.to_owned(), name_of(state, id)?.to_owned()))).collect()
+}
+
+fn name_of<'a>(state: &'a State, id: &str) -> Option<&'a str> {
+    let id = HEXLOWER.decode(id.as_bytes()).ok()?.try_into().ok()?;
+    let policy = state.policy(PolicyId(id)).map(|policy| &*policy.name);
+    let directory = state.directory(DirectoryId(id)).map(|directory| &*directory.name);
+    policy.or(directory).or_else(|| last_client_name(state, ClientId(id)))
 }
 
 fn target(state: &State, record: &RecordKey) -> Option<AuditTarget> {

@@ -129,8 +129,13 @@ fn advice(reason: Reason) -> &'static str {
              password was changed recently."
         }
         PasswordMissing => {
-            "The user was not found in this application's directories and has no local \
-             password. Set a password, or check the application's primary authentication."
+            "The user has no password that this application accepts. Check the application's \
+             primary authentication. If it accepts local passwords, set one."
+        }
+        NotInDirectory => {
+            "The user was not found in this application's directories, and their local password \
+             is not accepted here. Check the directory's user filter, or change the \
+             application's primary authentication."
         }
         PasswordExpired | PasswordMustChange => {
             "The user must change their password first, in the portal or on a work computer."
@@ -140,8 +145,8 @@ fn advice(reason: Reason) -> &'static str {
              directory administrator."
         }
         PasswordUncheckable => {
-            "The RADIUS client uses an authentication protocol that the directories do not \
-             support. Configure the client for PAP. If it uses EAP, enable EAP methods for the \
+            "The RADIUS client sent no password, or uses an authentication protocol that the \
+             directories do not support. Configure the client for PAP. If it uses EAP, enable EAP methods for the \
              application."
         }
         IdentityDiffers => {

@@ -64,6 +64,9 @@ pub struct AttemptQuery {
     /// Only sign-ins that ended without a decision, or only the others.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub incomplete: Option<bool>,
+    /// Only administrators' tests, or only the others.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tests: Option<bool>,
     /// One attempt for each sign-in: leave out those that are `continued`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub final_only: bool,
@@ -101,14 +104,21 @@ pub struct AttemptView {
     /// The user's present name. Absent if the name was unknown, or the user was deleted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
-    /// Name of the client, or `console`.
+    /// The present name of the client, such as `vpn` or `vpn (removed)`. For a test of no known
+    /// application, `console`.
     pub client: String,
-    /// The kind of that client, such as `radius` or `ldap`. Absent for a test, and if the client was removed.
+    /// The kind of that client, such as `radius` or `ldap`. Absent if there is none, or it was removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub client_kind: Option<ClientType>,
     /// The application to which the user logs in: that of the client, or the client's name if it
     /// has none.
     pub application: String,
+    /// The client's name at that time, if it was renamed since.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub former_client: Option<String>,
+    /// Present if it is an administrator's test, and not the user's own sign-in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub test: Option<SignInTest>,
     /// The user's address, as the client says.
     pub remote: String,
     /// The browser, for a sign-in to the portal or the console. Absent if it is not known.
@@ -132,7 +142,7 @@ pub struct AttemptView {
     pub method_name: Option<String>,
     /// The request.
     pub request: String,
-    /// What the program has told the user; empty if it has said nothing.
+    /// What the program has told the user; empty if it has said nothing. For a test, who has tested what.
     #[serde(default)]
     pub text: String,
     /// The reason without the id of a device, as reports count it.
@@ -154,6 +164,14 @@ pub struct AttemptView {
     /// The name of that node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node_name: Option<String>,
+}
+
+/// Marks an administrator's test.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct SignInTest {
+    /// The administrator's name at that time. Absent before feature level 6, and in users' own lists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub by: Option<String>,
 }
 
 /// How an attempt has ended, in a word.
@@ -192,6 +210,22 @@ impl AttemptView {
             SignInResult::Incomplete
         } else {
             SignInResult::Denied
+        }
+    }
+
+    /// What stands beside its application, such as "test by ann, named vpn at the time". Often empty.
+    pub fn application_note(&self) -> String {
+        let tester = self.test.as_ref().map(|it| it.by.as_deref().unwrap_or("an administrator"));
+        let test = tester.map(|name| format!("test by {name}"));
+        let former = self.former_client.as_ref().map(|name| format!("named {name} at the time"));
+        test.into_iter().chain(former).collect::<Vec<_>>().join(", ")
+    }
+
+    /// `name`, which is its client or its application, with that note.
+    pub fn with_note(&self, name: &str) -> String {
+        match self.application_note() {
+            note if note.is_empty() => name.to_owned(),
+            note => format!("{name} ({note})"),
         }
     }
 

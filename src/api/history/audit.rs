@@ -1,5 +1,7 @@
 //! The record of changes.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_core::history::event::BY_USER;
@@ -95,6 +97,9 @@ pub struct AuditView {
     /// The record that was changed, if it still exists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub target: Option<AuditTarget>,
+    /// The present names of the policies, directories and applications whose IDs are in `fields`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub names: BTreeMap<String, String>,
 }
 
 impl AuditView {

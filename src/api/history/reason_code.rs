@@ -124,7 +124,8 @@ reason_codes! {
     denied at Primary {
         Reason::IdentityDiffers => DirectoryUserMismatch = "directory_user_mismatch": "Directory user mismatch",
         Reason::PasswordWrong => WrongPassword = "wrong_password": "Incorrect password",
-        Reason::PasswordMissing => NoPassword = "no_password": "No password set",
+        Reason::PasswordMissing => NoPassword = "no_password": "No password for this application",
+        Reason::NotInDirectory => NotInDirectory = "not_in_directory": "Not found in the application's directories",
         Reason::PasswordExpired => PasswordExpired = "password_expired": "Password expired",
         Reason::PasswordMustChange => PasswordChangeRequired = "password_change_required": "Password change required",
         Reason::PasswordUncheckable => UnsupportedPasswordProtocol = "unsupported_password_protocol": "Unsupported authentication protocol",

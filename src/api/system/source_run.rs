@@ -317,6 +317,18 @@ impl RunView {
         ];
         counts.into_iter().filter(|(count, _)| *count > 0)
     }
+
+    /// Its result in one line. A run that has failed does not know whether anything has changed.
+    pub fn summary(&self) -> String {
+        let counts: Vec<_> = self.counts().map(|(count, kind)| format!("{count} {kind}")).collect();
+        let counts = counts.join(", ");
+        match (&self.failure, counts.is_empty()) {
+            (None, true) => "no changes".to_owned(),
+            (None, false) => counts,
+            (Some(_), true) => "failed".to_owned(),
+            (Some(_), false) => format!("failed ({counts})"),
+        }
+    }
 }
 
 /// Users who have vanished from a directory, and former members who keep a group's stricter policy.
@@ -355,4 +367,19 @@ pub struct WaitingMembers {
 pub struct LeaverApproval {
     /// The `version` of the list that you have read. The approval covers nobody else.
     pub version: String,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failed_run_never_says_no_changes() {
+        let summary = |failure: Option<&str>, added| {
+            RunView { failure: failure.map(str::to_owned), added, ..RunView::default() }.summary()
+        };
+        assert_eq!(summary(None, 0), "no changes");
+        assert_eq!(summary(Some("timeout"), 0), "failed");
+        assert_eq!(summary(Some("timeout"), 3), "failed (3 added)");
+    }
 }

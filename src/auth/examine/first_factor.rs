@@ -51,13 +51,28 @@ impl Verifier {
         match context.request.credential {
             Credential::Typed(_) | Credential::Passkey(_) | Credential::Nothing => {
                 self.delay_refusal(context.request).await?;
-                Ok(failed(Some(context.id), Reason::PasswordMissing))
+                Ok(failed(Some(context.id), self.why_unchecked(context)))
             }
             // This node may be behind: the user may have been allowed MS-CHAPv2 a moment ago.
             Credential::Response { .. } => {
                 self.conclude_wrong(context, None, Reason::PasswordUncheckable).await
             }
         }
+    }
+
+    /// Why no source has checked the password.
+    fn why_unchecked(&self, context: &LoginContext<'_>) -> Reason {
+        if context.user.password.is_none() {
+            return Reason::PasswordMissing;
+        }
+        if matches!(context.request.credential, Credential::Nothing) {
+            return Reason::PasswordUncheckable;
+        }
+        let is_unasked = !context.sources.contains(&Source::Local);
+        if is_unasked && self.decider.look(|state| state.rules().keeps_record_context) {
+            return Reason::NotInDirectory;
+        }
+        Reason::PasswordMissing
     }
 
     /// Checks the local password, and finds out whether a passcode follows it in the same field.

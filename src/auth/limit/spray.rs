@@ -172,6 +172,7 @@ fn fails_first_factor(reason: Reason) -> bool {
         reason,
         Reason::PasswordWrong
             | Reason::PasswordMissing
+            | Reason::NotInDirectory
             | Reason::PasswordLocked
             | Reason::PasscodeLocked
             | Reason::DirectoryLocked

@@ -56,6 +56,7 @@ impl Request {
             typed,
             node,
             gateway_session,
+            test: self.trace.as_ref().and_then(|trace| trace.label.clone()),
         }
     }
 

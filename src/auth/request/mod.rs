@@ -343,16 +343,25 @@ impl fmt::Debug for Request {
 
 /// The steps of one login, for the administrator who tests it. Contains no secret.
 #[derive(Clone, Default)]
-pub struct Trace(Arc<Mutex<Vec<String>>>);
+pub struct Trace {
+    steps: Arc<Mutex<Vec<String>>>,
+    /// What the sign-in log keeps about the test.
+    label: Option<Arc<str>>,
+}
 
 impl Trace {
+    /// The trace of a test whose sign-ins get `label` in the log.
+    pub fn labelled(label: Option<Arc<str>>) -> Self {
+        Self { label, ..Self::default() }
+    }
+
     fn push(&self, step: fmt::Arguments<'_>) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).push(step.to_string());
+        self.steps.lock().unwrap_or_else(PoisonError::into_inner).push(step.to_string());
     }
 
     /// The steps so far.
     pub fn steps(&self) -> Vec<String> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.steps.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 

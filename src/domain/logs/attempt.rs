@@ -1,6 +1,6 @@
 //! Lists and shows sign-ins.
 
-use watchword_admin_kit::history::attempt::{AttemptReader, askers, shown_as};
+use watchword_admin_kit::history::attempt::{AttemptReader, ShownApplication, askers};
 use watchword_admin_kit::history::user_records::check_record_owner;
 use watchword_admin_kit::history::wait_time;
 use watchword_admin_kit::search::by_full_name;
@@ -67,7 +67,8 @@ impl Handler<api::ListAttemptApplications> for Logs {
         _: api::ListAttemptApplications,
     ) -> Result<Vec<String>> {
         let state = caller.state_for(api::ListAttemptApplications::NEEDS).await?;
-        let mut names: Vec<_> = askers(&state).map(|client| shown_as(&state, client).1).collect();
+        let mut names: Vec<_> =
+            askers(&state).map(|client| ShownApplication::of(&state, client).application).collect();
         names.sort_by_cached_key(|name| (name.to_lowercase(), name.clone()));
         names.dedup();
         Ok(names)

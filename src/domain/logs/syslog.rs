@@ -30,6 +30,7 @@ use watchword_core::directory::Trust;
 use watchword_core::format::Format;
 use watchword_core::history::record::Record;
 use watchword_core::history::visibility::Visibility;
+use watchword_core::login::attempt::Asker;
 use watchword_core::settings::Settings;
 use watchword_core::sha256::sha256_of;
 use watchword_core::state::State;
@@ -255,7 +256,10 @@ fn message(state: &State, number: u64, record: &Record) -> Message {
     let note = |kind, content| Message { priority: INFO, time: None, kind, content };
     match record {
         Record::Attempt { number, attempt } => {
-            let view = attempt::view(state, (*number, attempt), state.went_on(*number), None);
+            // Other explanations have only their own messages.
+            let label = state.explanation(*number).filter(|_| attempt.asker == Asker::AdminTest);
+            let label = label.map(|text| &**text);
+            let view = attempt::view(state, (*number, attempt), state.went_on(*number), label);
             let priority = if view.accepted || view.continued { INFO } else { NOTICE };
             let kind = if attempt.asker.is_login() { "login" } else { "confirmation" };
             let view = AttemptView { advice: String::new(), next_step: String::new(), ..view };
@@ -267,6 +271,10 @@ fn message(state: &State, number: u64, record: &Record) -> Message {
         }
         Record::WentOn { attempt, .. } => note("continued", json!({"number": attempt})),
         Record::Explained { attempt, text, .. } => {
+            let text = match state.attempts().get(*attempt) {
+                Some(explained) => attempt::explanation(state, explained, text),
+                None => text.to_string(),
+            };
             note("explained", json!({"number": attempt, "text": text}))
         }
         Record::Signed(signed) => {

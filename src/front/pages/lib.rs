@@ -12,8 +12,8 @@ mod portal;
 mod remote_nodes;
 
 pub use console::{
-    CONSOLE_FORM_BYTES_MAX, CONSOLE_PATH, CONSOLE_UPLOAD_BYTES_MAX, beside_portal, console,
-    console_pages,
+    CONSOLE_FORM_BYTES_MAX, CONSOLE_PATH, CONSOLE_UPLOAD_BYTES_MAX, audit_text, beside_portal,
+    console, console_pages,
 };
 pub use portal::{PORTAL_FORM_BYTES_MAX, PORTAL_PATH, portal};
 pub use remote_nodes::RemoteNodes;

@@ -148,7 +148,8 @@ fn both_sides_say_that_the_site_is_alone_and_its_sign_ins_are_marked_afterwards(
         // The file is in UTF-16, and its text is ASCII.
         let file =
             head.open("/sign-ins/export?result=alone&hours=all").await.text.replace('\0', "");
-        let rows: Vec<Vec<_>> = file.lines().map(|row| row.split('\t').skip(6).collect()).collect();
+        let rows: Vec<Vec<_>> =
+            file.lines().map(|row| row.split('\t').skip(6).take(4).collect()).collect();
         let why = mark.objection.expect("an objection");
         assert_eq!(
             rows,

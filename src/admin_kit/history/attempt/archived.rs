@@ -40,6 +40,10 @@ impl SearchResult {
     fn went_on(&self, number: u64, attempt: &Attempt) -> bool {
         attempt.is_superseded() || self.went_on.contains(&number)
     }
+
+    fn text(&self, number: u64) -> Option<&str> {
+        self.texts.get(&number).map(|text| &**text)
+    }
 }
 
 impl ArchiveSearch<'_> {
@@ -84,7 +88,10 @@ impl ArchiveSearch<'_> {
         let see = |_, record| {
             match record {
                 Record::Attempt { number, attempt } if found.attempts.len() < limit => {
-                    if wanted.takes(&attempt, || found.went_on(number, &attempt)) {
+                    // The label of a test follows its attempt.
+                    let may_fit = order == Order::OldestFirst
+                        || wanted.takes_label(&attempt, found.text(number));
+                    if may_fit && wanted.takes(&attempt, || found.went_on(number, &attempt)) {
                         found.attempts.push((number, attempt));
                     }
                 }
@@ -145,11 +152,15 @@ impl ArchiveSearch<'_> {
     }
 
     fn views(&self, found: &SearchResult) -> Vec<AttemptView> {
-        let view = |(number, attempt): &(u64, Attempt)| {
-            let text = found.texts.get(number).map(|text| &**text);
-            view(self.state, (*number, attempt), found.went_on(*number, attempt), text)
-        };
-        found.attempts.iter().map(view).collect()
+        let mut views = Vec::new();
+        for (number, attempt) in &found.attempts {
+            let text = found.text(*number);
+            let went_on = found.went_on(*number, attempt);
+            if self.wanted.takes_label(attempt, text) {
+                views.push(view(self.state, (*number, attempt), went_on, text));
+            }
+        }
+        views
     }
 }
 

@@ -1,17 +1,15 @@
 //! The record of attempts, as administrators read it.
 
+mod application;
 mod archived;
 mod origin;
+mod test_label;
 
-use std::collections::BTreeSet;
-
-use data_encoding::HEXLOWER;
 use watchword_api::{self as api, AttemptQuery, AttemptView, ReasonCode, Records, page_size};
 use watchword_base::clock::rfc3339;
 use watchword_base::output::escaped;
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
-use watchword_core::client::{CONSOLE, PORTAL};
 use watchword_core::history::retention::Log;
 use watchword_core::id::{ClientId, UserId};
 use watchword_core::login::attempt::{Asker, Attempt, Reason, Verdict};
@@ -19,13 +17,15 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::Device;
 
+use self::application::ApplicationFilter;
+pub use self::application::{ShownApplication, askers, find_logged_client, last_client_name};
 use self::archived::ArchiveSearch;
 use self::origin::OriginFilter;
+pub use self::test_label::TestLabel;
 use super::NodeHistory;
 use super::refusal_advice::{advice_at, eap_advice};
 use super::user_records::RecordOwner;
 use crate::application::kind_of;
-use crate::find::find_client;
 use crate::{AdminError, Result};
 
 impl NodeHistory {
@@ -38,7 +38,10 @@ impl NodeHistory {
     ) -> Result<Records<AttemptView>> {
         let (one, state, query) = (self.clone(), state.clone(), query.clone());
         let reading = watchword_cluster::off_thread(move || {
-            let page = one.read_attempts(&state, &query, &reader)?;
+            let mut page = one.read_attempts(&state, &query, &reader)?;
+            if let AttemptReader::Themselves(_) = reader {
+                page.items.iter_mut().for_each(hide_tester);
+            }
             if let Some(name) = &query.user
                 && page.items.is_empty()
             {
@@ -117,6 +120,14 @@ impl NodeHistory {
     }
 }
 
+/// Users need not learn who the administrators are.
+fn hide_tester(view: &mut AttemptView) {
+    if let Some(test) = &mut view.test {
+        test.by = None;
+        view.text.clear();
+    }
+}
+
 /// Who reads attempts.
 pub enum AttemptReader {
     /// Somebody who may see logins.
@@ -141,9 +152,8 @@ impl AttemptReader {
 struct AttemptFilter<'a> {
     query: &'a AttemptQuery,
     owner: Option<RecordOwner>,
-    client: Option<ClientId>,
-    /// The clients that show the wanted application. `None` among them stands for tests.
-    application: Option<BTreeSet<Option<ClientId>>>,
+    /// An attempt must pass all of them.
+    applications: Vec<ApplicationFilter<'a>>,
     origin: Option<OriginFilter>,
     /// The words of the reason, in lower case.
     reason: Option<String>,
@@ -156,24 +166,32 @@ struct AttemptFilter<'a> {
 
 impl<'a> AttemptFilter<'a> {
     fn new(
-        state: &State,
+        state: &'a State,
         query: &'a AttemptQuery,
         is_visible: &'a (dyn Fn(Option<UserId>) -> bool + Sync),
     ) -> Result<Self> {
         let owner = query.user.as_ref().map(|name| RecordOwner::called(state, name)).transpose()?;
-        let client = query.client.as_deref().map(|name| find_client(state, name)).transpose()?;
-        let (client, kept_since) = (client.map(|(id, _)| id), state.history_since());
-        let application = query.application.as_deref().map(|name| clients_shown_as(state, name));
+        let named = query.client.as_deref().map(|name| ApplicationFilter::named(state, name));
+        let shown = query.application.as_deref().map(|it| ApplicationFilter::shown_as(state, it));
+        let applications = named.transpose()?.into_iter().chain(shown).collect();
+        let kept_since = state.history_since();
         let origin = query.remote.as_deref().map(OriginFilter::new);
         let reason = query.reason.as_deref().map(str::to_lowercase);
         let only = None;
-        Ok(Self { query, owner, client, application, origin, reason, only, kept_since, is_visible })
+        Ok(Self { query, owner, applications, origin, reason, only, kept_since, is_visible })
     }
 
-    /// Whether attempts at this client are asked for. `None` stands for tests.
+    /// Whether attempts at this client are asked for. `None` stands for tests, about which
+    /// [`Self::takes_label`] has the last word.
     fn takes_client(&self, client: Option<ClientId>) -> bool {
-        self.client.is_none_or(|wanted| client == Some(wanted))
-            && self.application.as_ref().is_none_or(|wanted| wanted.contains(&client))
+        self.query.tests.is_none_or(|wanted| wanted == client.is_none())
+            && client.is_none_or(|id| self.applications.iter().all(|filter| filter.takes(id)))
+    }
+
+    /// Whether the attempt is no test, or one of a wanted application. `text` is its explanation.
+    fn takes_label(&self, attempt: &Attempt, text: Option<&str>) -> bool {
+        attempt.asker != Asker::AdminTest
+            || self.applications.iter().all(|it| it.takes_test(TestLabel::of(attempt, text)))
     }
 
     /// Whether attempts with this verdict are asked for.
@@ -192,8 +210,14 @@ impl<'a> AttemptFilter<'a> {
 
     /// Whether the attempt with this number is in memory, and is asked for.
     fn takes_kept(&self, state: &State, number: u64) -> bool {
-        let attempt = state.attempts().get(number).filter(|_| number >= state.attempts().expired());
-        attempt.is_some_and(|attempt| self.takes(attempt, || state.went_on(number)))
+        let attempt = state.attempts().get(number);
+        attempt.is_some_and(|attempt| self.takes_in_memory(state, number, attempt))
+    }
+
+    fn takes_in_memory(&self, state: &State, number: u64, attempt: &Attempt) -> bool {
+        number >= state.attempts().expired()
+            && self.takes(attempt, || state.went_on(number))
+            && self.takes_label(attempt, state.explanation(number).map(|text| &**text))
     }
 
     /// Whether the attempt is one of those that are asked for. The last attempt of a login says how
@@ -228,9 +252,7 @@ fn page(
     limit: usize,
 ) -> Records<AttemptView> {
     let record = state.attempts();
-    let is_wanted = |number: u64, attempt: &Attempt| {
-        number >= record.expired() && wanted.takes(attempt, || state.went_on(number))
-    };
+    let is_wanted = |number, attempt: &Attempt| wanted.takes_in_memory(state, number, attempt);
     let (numbers, next) = match from {
         Some(from) => {
             let numbers: Vec<u64> = record
@@ -316,38 +338,21 @@ pub fn refused_event(asker: Asker, reason: Reason) -> String {
     }
 }
 
-/// Each client that can ask for a login, and `None` for the tests of administrators.
-pub fn askers(state: &State) -> impl Iterator<Item = Option<ClientId>> {
-    let own = [CONSOLE, PORTAL].into_iter().filter(|id| state.client(*id).is_some());
-    state.clients().map(|(id, _)| id).chain(own).map(Some).chain([None])
-}
-
-/// The names of the client and of the application that an attempt at `client` shows.
-pub fn shown_as(state: &State, client: Option<ClientId>) -> (String, String) {
-    let (client, application) = match client {
-        None => ("console".to_owned(), None),
-        Some(id) => match state.client(id) {
-            Some(client) => (client.name.to_string(), Some(client.policy.application.to_string())),
-            None => (format!("removed ({id})"), None),
-        },
-    };
-    let application = application.filter(|text| !text.is_empty()).unwrap_or_else(|| client.clone());
-    (client, application)
-}
-
-/// The inverse of [`shown_as`]. The name of a removed client has its id.
-///
-/// Tables show a client's own name as its application, so that counts unless it is a display name.
-fn clients_shown_as(state: &State, application: &str) -> BTreeSet<Option<ClientId>> {
-    let removed = application.strip_prefix("removed (").and_then(|rest| rest.strip_suffix(')'));
-    let removed = removed.and_then(|id| HEXLOWER.decode(id.as_bytes()).ok()?.try_into().ok());
-    let all = askers(state).chain(removed.map(|id| Some(ClientId(id))));
-    let mut found: BTreeSet<_> =
-        all.filter(|client| shown_as(state, *client).1 == application).collect();
-    if found.is_empty() {
-        found.extend(state.client_by_name(application).map(|(id, _)| Some(id)));
+/// The explanation of an attempt as people read it. That of a test is stored with an ID.
+pub fn explanation(state: &State, attempt: &Attempt, text: &str) -> String {
+    match TestLabel::of(attempt, Some(text)) {
+        Some(TestLabel { client: Some(id), by }) => {
+            format!("Test of {} by {by}", ShownApplication::of(state, id).client)
+        }
+        Some(TestLabel { client: None, by }) => format!("Test by {by}"),
+        None => text.to_owned(),
     }
-    found
+}
+
+/// The name that the application had at the sign-in with this number, if it has had another since.
+fn former_name(state: &State, client: ClientId, number: u64) -> Option<String> {
+    let name = &**state.former_client_name(client, number)?;
+    (last_client_name(state, client) != Some(name)).then(|| name.to_owned())
 }
 
 pub fn view(
@@ -356,8 +361,13 @@ pub fn view(
     continued: bool,
     text: Option<&str>,
 ) -> AttemptView {
-    let (client, application) = shown_as(state, attempt.asker.client());
-    let asking = attempt.asker.client().and_then(|id| state.client(id));
+    let label = TestLabel::of(attempt, text);
+    let ShownApplication { client, application } = match attempt.asker.client() {
+        Some(id) => ShownApplication::of(state, id),
+        None => ShownApplication::of_test(state, label),
+    };
+    let client_id = attempt.asker.client().or(label.and_then(|label| label.client));
+    let asking = client_id.and_then(|id| state.client(id));
     let client_kind = asking.map(|client| kind_of(&client.kind));
     let (basis, next_step) = match attempt.verdict {
         Verdict::Accepted(by) => (by.name().to_owned(), ""),
@@ -380,6 +390,9 @@ pub fn view(
         client,
         client_kind,
         application,
+        former_client: client_id.and_then(|id| former_name(state, id, number)),
+        test: (attempt.asker == Asker::AdminTest)
+            .then(|| api::SignInTest { by: label.map(|label| label.by.to_owned()) }),
         remote: escaped(&attempt.remote).into_owned(),
         browser: api::BrowserView::of(attempt.browser),
         accepted: matches!(attempt.verdict, Verdict::Accepted(_)),
@@ -393,7 +406,7 @@ pub fn view(
             true => String::new(),
             false => attempt.request.to_string(),
         },
-        text: text.unwrap_or_default().to_owned(),
+        text: text.map(|text| explanation(state, attempt, text)).unwrap_or_default(),
         basis,
         advice: next_step.to_owned(),
         next_step: next_step.to_owned(),

@@ -6,7 +6,7 @@ use std::ops::Range;
 use watchword_api::{ReasonCode, calling_code};
 use watchword_core::history::record::Record;
 use watchword_core::limits::CHALLENGE_MS_MAX;
-use watchword_core::login::attempt::{Acceptance, Attempt, Reason, Verdict};
+use watchword_core::login::attempt::{Acceptance, Asker, Attempt, Reason, Verdict};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::Phone;
@@ -46,7 +46,7 @@ impl HourlyCounts {
         self.gaps.see(state, record);
         match record {
             Record::Attempt { number, attempt }
-                if attempt.asker.is_login() && !attempt.is_superseded() =>
+                if matches!(attempt.asker, Asker::Client(_)) && !attempt.is_superseded() =>
             {
                 let ending = LoginResult::of(state, attempt);
                 self.count(attempt.decided(), ending, 1);

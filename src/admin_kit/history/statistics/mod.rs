@@ -26,7 +26,7 @@ use watchword_core::command::DismissFraudReport;
 use watchword_core::history::record::Record;
 use watchword_core::id::{ClientId, UserId};
 use watchword_core::limits::CHALLENGE_MS_MAX;
-use watchword_core::login::attempt::{Attempt, Reason, Verdict};
+use watchword_core::login::attempt::{Asker, Attempt, Reason, Verdict};
 use watchword_core::report::totals::Totals;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -152,7 +152,7 @@ impl StatisticsCache {
                 attempt: attempt @ Attempt { user: Some(user), time, verdict, asker, .. },
                 ..
             } => match verdict {
-                Verdict::Accepted(_) if asker.is_login() => {
+                Verdict::Accepted(_) if matches!(asker, Asker::Client(_)) => {
                     // A site may hand in a login that is older than the last one.
                     let known = self.last_logins.get(user).filter(|_| attempt.alone.is_some());
                     let last = attempt.decided().max(known.copied().unwrap_or_default());
@@ -278,7 +278,7 @@ async fn read_on(shared_statistics: &Arc<SharedStatistics>, cluster: &Cluster) -
 pub(crate) mod tests {
     use watchword_core::client::PORTAL;
     use watchword_core::id::RequestId;
-    use watchword_core::login::attempt::{Acceptance, Asker};
+    use watchword_core::login::attempt::Acceptance;
 
     use super::by_hour::HOUR_MS;
     use super::*;
@@ -319,6 +319,7 @@ pub(crate) mod tests {
             login(3, 6, Asker::Client(PORTAL), Verdict::Accepted(Acceptance::NewPin)),
             login(4, 6, Asker::Client(PORTAL), Verdict::Refused(Reason::Superseded)),
             login(5, 7, Asker::Event(PORTAL), Verdict::Accepted(Acceptance::NewPin)),
+            login(6, 8, Asker::AdminTest, Verdict::Accepted(Acceptance::NewPin)),
         ];
         (0..).zip(&records).for_each(|(number, record)| statistics.see(&state, number, record));
         let counted = statistics

@@ -54,6 +54,9 @@ pub struct AttemptsArgs {
     /// Show only offline sign-ins
     #[arg(long = "offline")]
     alone: bool,
+    /// Show only administrators' tests
+    #[arg(long)]
+    tests: bool,
     /// Show event confirmations, such as payment approvals, instead of sign-ins
     #[arg(long)]
     events: bool,
@@ -94,7 +97,7 @@ pub fn run(args: &AttemptsArgs) -> Done {
                     attempt.number,
                     attempt.time,
                     attempt.username,
-                    attempt.client,
+                    application(attempt),
                     attempt.result().label(),
                     reason(attempt)
                 ))?,
@@ -122,6 +125,7 @@ impl AttemptsArgs {
             accepted: (self.accepted || self.refused).then_some(self.accepted),
             events: self.events,
             alone: self.alone,
+            tests: self.tests.then_some(true),
             ..AttemptQuery::default()
         }
     }
@@ -181,9 +185,11 @@ pub fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
         "reason_code",
         "node",
         "reason_label",
+        "application_note",
     ];
     let row = |attempt: AttemptView| {
         let label = attempt.reason_label().to_owned();
+        let note = attempt.application_note();
         let (site, objection) = attempt.alone.map(|it| (it.site, it.objection)).unwrap_or_default();
         [
             Cell::Number(attempt.number),
@@ -204,6 +210,7 @@ pub fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
             Cell::Text(attempt.reason_code.map(|code| code.to_string()).unwrap_or_default()),
             attempt.node.map_or(Cell::Text(String::new()), Cell::Number),
             Cell::Text(label),
+            Cell::Text(note),
         ]
     };
     print_records(dialect, headings, attempts.into_iter().map(row))
@@ -218,7 +225,7 @@ pub fn listing(attempts: &[AttemptView]) -> Listing {
             attempt.number.to_string(),
             attempt.time.clone(),
             attempt.username.clone(),
-            attempt.client.clone(),
+            application(attempt),
             attempt.remote.clone(),
             attempt.node_name.clone().or(attempt.node.map(|id| id.to_string())).unwrap_or_default(),
             attempt.result().label().to_owned(),
@@ -236,12 +243,17 @@ fn events(attempts: &[AttemptView]) -> Listing {
             event.number.to_string(),
             event.time.clone(),
             event.username.clone(),
-            event.client.clone(),
+            application(event),
             event.text.clone(),
             if event.accepted { "confirmed" } else { event.reason.as_str() }.to_owned(),
         ]);
     }
     table
+}
+
+fn application(attempt: &AttemptView) -> String {
+    let is_test_of_none = attempt.test.is_some() && attempt.client_kind.is_none();
+    attempt.with_note(if is_test_of_none { &attempt.application } else { &attempt.client })
 }
 
 fn reason(attempt: &AttemptView) -> String {

@@ -196,7 +196,12 @@ fn depends_on_policy(verdict: Verdict) -> bool {
 
 /// Whether the sign-in was denied because no source could check its password.
 fn depends_on_sources(verdict: Verdict) -> bool {
-    matches!(verdict, Verdict::Refused(Reason::PasswordMissing | Reason::PasswordUncheckable))
+    matches!(
+        verdict,
+        Verdict::Refused(
+            Reason::PasswordMissing | Reason::NotInDirectory | Reason::PasswordUncheckable
+        )
+    )
 }
 
 #[cfg(test)]

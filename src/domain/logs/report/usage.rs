@@ -4,6 +4,9 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 
+use watchword_admin_kit::history::attempt::{
+    ShownApplication, find_logged_client, last_client_name,
+};
 use watchword_admin_kit::history::audit::first_since;
 use watchword_admin_kit::history::statistics::by_hour::HOUR_MS;
 use watchword_admin_kit::{AdminError, Caller, Handler, Result};
@@ -52,10 +55,7 @@ impl Handler<api::ShowPeriodReport> for Reports {
         let reach = state.reach(&caller.context.actor, api::ShowPeriodReport::NEEDS)?;
         let period =
             Period::parse(op.query.period.as_deref().unwrap_or("30d"), &state, now(&state))?;
-        let client = op.query.application.as_deref().map(|name| {
-            let found = state.client_by_name(name).map(|(id, _)| id);
-            found.ok_or_else(|| AdminError::NotFound { what: "application", name: name.to_owned() })
-        });
+        let client = op.query.application.as_deref().map(|name| find_logged_client(&state, name));
         let client = client.transpose()?;
         let mut scopes: Vec<_> =
             Some(reach).filter(|it| *it != UserScope::Everybody).into_iter().collect();
@@ -212,7 +212,7 @@ impl<'a> Usage<'a> {
         };
         PeriodReport {
             period: period.view(),
-            application: client.and_then(|id| self.state.client(id)).map(|it| it.name.to_string()),
+            application: client.map(|id| ShownApplication::of(self.state, id).client),
             groups: Vec::new(),
             missing: missing.into_iter().map(span).collect(),
             sign_ins,
@@ -248,10 +248,10 @@ impl<'a> Usage<'a> {
 
     fn applications(&self, counts: BTreeMap<ClientId, SignInCount>) -> Vec<ApplicationCount> {
         let named = |(id, sign_ins)| {
-            let present = self.state.client(id).map(|client| &client.name);
-            let name =
-                present.or(self.totals.application_name(id)).map_or("Deleted application", |it| it);
-            ApplicationCount { name: name.to_owned(), is_deleted: present.is_none(), sign_ins }
+            let name = last_client_name(self.state, id)
+                .or(self.totals.application_name(id).map(|it| &**it));
+            let name = name.unwrap_or("Deleted application").to_owned();
+            ApplicationCount { name, is_deleted: self.state.client(id).is_none(), sign_ins }
         };
         let mut all: Vec<_> = counts.into_iter().map(named).collect();
         all.sort_by_key(|it| (Reverse(it.sign_ins.total()), it.name.clone()));

@@ -5,6 +5,7 @@ use std::time::Duration;
 use data_encoding::BASE64;
 use watchword_admin_kit::caller::test_record::tested_name;
 use watchword_admin_kit::find::find_client;
+use watchword_admin_kit::history::attempt::TestLabel;
 use watchword_admin_kit::history::refusal_advice::advice_at;
 use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, ClientType, TestLogin, TestOutcome, TestReport, listed};
@@ -36,7 +37,8 @@ impl Handler<api::TryLogin> for SignIns {
         {
             // Only the directory knows whom the name of a bind means, so this takes a role for everybody.
             state.check_permission(&caller.context.actor, api::TryLogin::NEEDS, None)?;
-            return try_bind(caller, *id, client.revision, login).await;
+            let trace = trace_of(caller, &state, Some(*id));
+            return try_bind(caller, *id, client.revision, login, trace).await;
         }
         // This is the user whom the login will find, also by a wrong domain. A name that finds nobody
         // takes a role for everybody: the steps tell what is wrong with it, and so who exists.
@@ -71,7 +73,7 @@ impl Handler<api::TryLogin> for SignIns {
             ),
             None => None,
         };
-        let trace = Trace::default();
+        let trace = trace_of(caller, &state, tested_client);
         let timeout = TIMEOUT + asking;
         let actor_context = Requester { asker: Asker::AdminTest, revision: 0, policy, timeout };
         let credential = Credential::Typed(Zeroizing::new(login.credential.into_bytes()));
@@ -104,6 +106,10 @@ impl Handler<api::TryLogin> for SignIns {
     }
 }
 
+fn trace_of(caller: &Caller, state: &State, client: Option<ClientId>) -> Trace {
+    Trace::labelled(TestLabel::stored(state, client, &caller.context.actor))
+}
+
 /// The report for a user who is in none of the groups that may use `client`. An administrator may know
 /// that without the password.
 fn outsider(state: &State, client: &Client, user: UserId) -> Option<TestReport> {
@@ -123,12 +129,13 @@ async fn try_bind(
     client: ClientId,
     revision: u64,
     login: TestLogin,
+    trace: Trace,
 ) -> Result<TestReport> {
     if login.username.is_empty() || login.credential.is_empty() {
         let why = "an LDAP bind requires a username and a password";
         return Err(AdminError::invalid(why));
     }
-    let (trace, password) = (Trace::default(), Zeroizing::new(login.credential.into_bytes()));
+    let password = Zeroizing::new(login.credential.into_bytes());
     let mut request = BindRequest::new(client, revision, login.username, password);
     request.test = Some(trace.clone());
     let user = caller.logins.binds().user_of_bind(client, revision, &request.name).await?;

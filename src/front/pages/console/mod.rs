@@ -50,6 +50,7 @@ use axum::{Extension, Router};
 use tokio_util::sync::CancellationToken;
 use watchword_sign_in::{NodeApi, Site, keep_alive};
 
+pub use self::audit::text as audit_text;
 pub use self::own_account::beside_portal;
 use crate::console::people::{account, bulk, help_desk, import, person};
 use crate::console::shared::profile::Console;

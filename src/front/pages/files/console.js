@@ -13,9 +13,12 @@ const TYPING_PAUSE_MS = 250;
 // The console speaks English, as it is written where the reader is.
 const LOCALE = /^en-[a-z]{2}$/i.test(navigator.language) ? navigator.language : 'en-GB';
 
+const PRINT = matchMedia('print');
+
 const clockTime = (moment) => new Date(moment).toLocaleTimeString(LOCALE, { hour: '2-digit', minute: '2-digit' });
 
 function tellTimes(within) {
+  if (PRINT.matches) return tellFullTimes();
   const now = new Date();
   for (const time of within.querySelectorAll('time[datetime]')) {
     const moment = new Date(time.dateTime);
@@ -246,6 +249,15 @@ function closeMenus({ target, key }) {
   }
 }
 
+// The result of a pasted list has answered a form, so Back would lead to an error of the browser. Once its entry in the history is
+// replaced, Back asks for the address alone, and the entry has the list.
+function keepList(field) {
+  const keep = () => history.replaceState({ list: field.value }, '');
+  addEventListener('pageshow', () => { field.value ||= history.state?.list ?? ''; });
+  if (field.defaultValue) keep();
+  field.form.addEventListener('submit', keep);
+}
+
 document.addEventListener('click', closeMenus);
 document.addEventListener('keydown', closeMenus);
 document.addEventListener('change', hideWhatDoesNotApply);
@@ -256,10 +268,13 @@ hideWhatDoesNotApply();
 tellTimes(document);
 addEventListener('beforeprint', tellFullTimes);
 addEventListener('afterprint', () => tellTimes(document));
+// Some ways of printing change the medium without these events.
+PRINT.addEventListener('change', () => tellTimes(document));
 document.querySelectorAll('#alert-count').forEach(countAlerts);
 document.querySelectorAll('.filters').forEach(sendTimeZones);
 document.querySelectorAll('[data-note]').forEach(followChoices);
 document.querySelectorAll('[data-countries]').forEach(nameCountries);
+document.querySelectorAll('textarea[name=lines]').forEach(keepList);
 document.querySelectorAll('.picker').forEach(searchWhileTyping);
 document.querySelectorAll('[data-live]').forEach(follow);
 // The node holds each request of a running preview for a moment, so this needs no pause.

@@ -39,7 +39,10 @@ impl LoginRow {
             Some(ReasonCode::FraudReported) => page.say("Reported by you"),
             _ => by.map(|method| method.name.clone()).unwrap_or_default(),
         };
-        let application = shown_name(page, &view.application);
+        let application = match view.test {
+            Some(_) => page.say("Test by an administrator"),
+            None => shown_name(page, &view.application),
+        };
         Self { view, application, about }
     }
 }

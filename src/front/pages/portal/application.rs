@@ -28,7 +28,9 @@ impl Applications {
     pub(crate) fn needing_a_method(&self, account: &AccountView, logins: &[LoginRow]) -> String {
         let enters_none = self.0.iter().all(|one| !one.is_ready);
         names(self.0.iter().filter(|one| {
-            let is_tried = logins.iter().any(|login| login.view.application == one.name);
+            let is_tried = logins
+                .iter()
+                .any(|login| login.view.test.is_none() && login.view.application == one.name);
             let can_help = BEST_FIRST.iter().any(|offer| account.may(offer) && takes(one, *offer));
             !one.is_ready && one.waits_until.is_none() && can_help && (enters_none || is_tried)
         }))

@@ -73,7 +73,7 @@ fn the_audit_says_what_an_application_demands_in_the_words_of_its_form() {
                 "Changed the allowed methods from “SMS” to “Any method”.",
                 "Set group policy 1 to “board: Watchword app; Voice call”.",
                 "Changed group policy 1 from “board: Watchword app; Voice call” to “sales: Any method”.",
-                "Changed primary authentication from Watchword to the application itself.",
+                "Changed primary authentication from each user’s own source to the application itself.",
             ]
         );
     });

@@ -1,6 +1,9 @@
 //! What the console shows of sign-ins and changes, and how it finds them.
 
 mod audit;
+mod audit_text;
+mod context;
+mod reports;
 mod sign_ins;
 
 use crate::harness::{Html, Scene, Tab};

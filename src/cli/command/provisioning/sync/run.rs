@@ -3,7 +3,7 @@
 use clap::Args;
 use watchword_api::{
     AffectedPeople, ApproveLeavers, CallError, LeaverApproval, ListWaitingLeavers, RunSource,
-    RunSpec, RunView, ShowSource, WaitingLeavers,
+    RunSpec, ShowSource, WaitingLeavers,
 };
 
 use super::{SourceArgs, people, source};
@@ -71,7 +71,7 @@ pub(super) fn run_with(target: &SourceArgs, body: RunSpec) -> Done {
             ));
         }
         (Format::Table, Some(result)) => {
-            print_line(&summary(result))?;
+            print_line(&result.summary())?;
             if result.failure.is_none() {
                 print_line(&result.read)?;
             }
@@ -178,10 +178,4 @@ fn listed(all: &AffectedPeople, detail: &str) -> Listing {
         table.add_row([format!("({} more)", all.count - all.people.len()).as_str(), "", ""]);
     }
     table
-}
-
-/// What a run has done, in one line.
-pub(super) fn summary(run: &RunView) -> String {
-    let counts: Vec<_> = run.counts().map(|(count, kind)| format!("{count} {kind}")).collect();
-    if counts.is_empty() { "no changes".to_owned() } else { counts.join(", ") }
 }

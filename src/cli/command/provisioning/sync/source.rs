@@ -10,7 +10,7 @@ use watchword_api::{
 
 use super::change::{Change, ChangeArgs};
 use super::limits::{self, LimitArgs};
-use super::{SourceArgs, people, rule, run};
+use super::{SourceArgs, people, rule};
 use crate::client::connection::Connection;
 use crate::terminal::confirm::YesArgs;
 use crate::terminal::output::{
@@ -294,7 +294,7 @@ fn shown(source: &SourceView) -> Listing {
         listing.add_row(["user attribute", &format!("{name}={from}")]);
     }
     if let Some(last) = &source.last_run {
-        listing.add_row(["last sync", &format!("{}: {}", last.ended, run::summary(last))]);
+        listing.add_row(["last sync", &format!("{}: {}", last.ended, last.summary())]);
         listing.add_row(["", last.failure.as_ref().unwrap_or(&last.read)]);
         last.notes.iter().for_each(|note| listing.add_row(["", note]));
     }

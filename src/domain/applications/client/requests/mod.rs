@@ -96,6 +96,7 @@ async fn latest_login(
     let query = AttemptQuery {
         client: Some(client.name.to_string()),
         since: Some(clock::now().0.saturating_sub(clock::in_ms(RECENT))),
+        tests: Some(false),
         limit: Some(1),
         ..AttemptQuery::default()
     };

@@ -36,7 +36,10 @@ pub(super) fn advice(state: &State, client: &Client, login: &AttemptView) -> Opt
     }
     if !matches!(
         code,
-        ReasonCode::NoPassword | ReasonCode::WrongPassword | ReasonCode::DirectoryEntryNotFound
+        ReasonCode::NoPassword
+            | ReasonCode::NotInDirectory
+            | ReasonCode::WrongPassword
+            | ReasonCode::DirectoryEntryNotFound
     ) {
         return None;
     }

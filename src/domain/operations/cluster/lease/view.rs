@@ -4,6 +4,7 @@
 //! answer, which a dead deputy has in common with one that is cut off.
 
 use watchword_admin_kit::Caller;
+use watchword_admin_kit::history::attempt::ShownApplication;
 use watchword_api::{LeaseState, LeaseView, LeasesView, TermsView};
 use watchword_base::clock::{self, in_ms, rfc3339};
 use watchword_core::alone::{Lease, Terms};
@@ -103,9 +104,7 @@ pub(super) fn now(state: &State) -> Timestamp {
 }
 
 pub fn terms(state: &State, terms: &Terms) -> TermsView {
-    let name = |id: &ClientId| {
-        state.client(*id).map_or_else(|| format!("removed ({id})"), |it| it.name.to_string())
-    };
+    let name = |id: &ClientId| ShownApplication::of(state, *id).client;
     let mut clients: Vec<_> = terms.clients.iter().map(name).collect();
     clients.sort();
     let groups = terms.groups.iter().map(ToString::to_string).collect();

@@ -1,17 +1,20 @@
 //! Who has changed what.
 
 mod detail;
+mod field;
+mod field_name;
 mod passkey;
 mod policy;
 pub(super) mod review;
 mod sentence;
+mod special;
 mod target;
 
 use axum::routing::{get, post};
 use futures::FutureExt;
 use watchword_api::{
     ActorKind, AuditQuery, AuditView, FieldView, ListChanges, Records, RevertChanges,
-    ReviewChanges, VerifyHistory,
+    ReviewChanges, ShowJob, VerifyHistory,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -20,6 +23,7 @@ use crate::console::component::{
     Action, Actions, Card, Cell, Facts, Field, Form, Mistake, Table, Text, Tone, View, counted,
     figure,
 };
+use crate::console::people::job;
 use crate::console::shared::csv_export::CsvChunk;
 use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
@@ -67,6 +71,11 @@ pub(super) fn routes() -> Vec<Route> {
         Route::new("/audit/review", ReviewChanges::NEEDS, get(review::show)),
         Route::new("/audit/revert", RevertChanges::NEEDS, post(review::revert)),
     ]
+}
+
+/// What the console says about a change: a sentence, then its details.
+pub fn text(change: &AuditView) -> Vec<String> {
+    [sentence::of(change)].into_iter().chain(detail::of(change)).collect()
 }
 
 async fn list(cx: ConsoleRequest) -> PageResult {
@@ -145,7 +154,8 @@ pub(super) fn table(cx: &ConsoleRequest, changes: &[AuditView], has_origin: bool
 }
 
 fn row(cx: &ConsoleRequest, change: &AuditView, has_origin: bool) -> Vec<Cell> {
-    let origin = has_origin.then(|| [target::cell(cx, change), Cell::text(origin(change))]);
+    let source = || job_link(cx, change).unwrap_or_else(|| Cell::text(origin(change)));
+    let origin = has_origin.then(|| [target::cell(cx, change), source()]);
     [time(change), activity(change)].into_iter().chain(origin.into_iter().flatten()).collect()
 }
 
@@ -176,6 +186,13 @@ fn origin(change: &AuditView) -> &str {
     }
 }
 
+/// The import or bulk action that has made the change.
+fn job_link(cx: &ConsoleRequest, change: &AuditView) -> Option<Cell> {
+    let id = change.fields.iter().find(|field| field.field == "job")?.after.as_deref()?;
+    let page = cx.may::<ShowJob>().then(|| job::page_of(id));
+    Some(Cell::text("Bulk job").to(page).aside(origin(change)))
+}
+
 /// The page of one change, with all its details.
 async fn one(cx: &ConsoleRequest, number: u64) -> PageResult {
     let (from, before) = (Some(number), Some(number.saturating_add(1)));
@@ -184,9 +201,10 @@ async fn one(cx: &ConsoleRequest, number: u64) -> PageResult {
     let change =
         change.ok_or_else(|| PageError::NotFound("audit log entry not found".to_owned()))?;
     let source = Some(origin(&change)).filter(|source| !source.is_empty());
+    let source = job_link(cx, &change).or(source.map(Cell::text));
     let facts = [
         Some(("Time", Cell::text(&change.time))),
-        source.map(|source| ("Source", Cell::text(source))),
+        source.map(|source| ("Source", source)),
         change.target.as_ref().map(|_| ("Target", target::cell(cx, &change))),
     ];
     let facts =

@@ -7,6 +7,7 @@ use watchword_api::{AuditView, FieldView};
 
 use crate::console::application::methods;
 use crate::console::audit::detail::quoted;
+use crate::console::audit::field::is_id;
 
 const PASSWORD: &str = "policy.first_factor";
 const SECOND_FACTOR: &str = "policy.second_factor";
@@ -18,7 +19,7 @@ pub(super) fn covers(field: &FieldView) -> bool {
 }
 
 pub(super) fn of(change: &AuditView) -> Vec<String> {
-    let sides = [false, true].map(|is_after| Side { fields: &change.fields, is_after });
+    let sides = [false, true].map(|is_after| Side { change, is_after });
     let mut sentences = Vec::new();
     if change.fields.iter().any(|field| field.field.starts_with(PASSWORD)) {
         sentences.push(match sides.map(Side::password_check) {
@@ -53,23 +54,37 @@ fn sentence(name: &str, values: [Option<String>; 2]) -> Option<String> {
 /// The fields of a change as they were before it, or after it.
 #[derive(Clone, Copy)]
 struct Side<'a> {
-    fields: &'a [FieldView],
+    change: &'a AuditView,
     is_after: bool,
 }
 
 impl<'a> Side<'a> {
     fn value(self, name: &str) -> Option<&'a str> {
-        let field = self.fields.iter().find(|field| field.field == name)?;
+        let field = self.change.fields.iter().find(|field| field.field == name)?;
         if self.is_after { field.after.as_deref() } else { field.before.as_deref() }
     }
 
-    /// The history has only the id of a directory.
-    fn password_check(self) -> &'static str {
-        match (self.value(PASSWORD), self.value(&format!("{PASSWORD}.value"))) {
-            (Some("none"), _) => "the application itself",
-            (_, Some("local")) => "Watchword",
-            _ => "a directory",
+    /// The sources in their order. The history has only the id of a directory.
+    fn password_check(self) -> String {
+        if self.value(PASSWORD) == Some("none") {
+            return "the application itself".to_owned();
         }
+        let of_sources = self.change.fields.iter().filter(|it| it.field.starts_with(PASSWORD));
+        let values = of_sources.filter_map(|field| self.value(&field.field));
+        let sources: Vec<_> = values.filter_map(|value| self.source(value)).collect();
+        match self.value(PASSWORD) {
+            Some("user source") => "each user’s own source".to_owned(),
+            _ if sources.is_empty() => "the listed sources".to_owned(),
+            _ => sources.join(" and "),
+        }
+    }
+
+    fn source(self, value: &str) -> Option<String> {
+        if value == "local" {
+            return Some("Watchword".to_owned());
+        }
+        let name = self.change.names.get(value).map(|name| format!("the directory {name}"));
+        is_id(value).then(|| name.unwrap_or_else(|| "a removed directory".to_owned()))
     }
 
     fn demand(self, name: &str) -> Option<String> {

@@ -91,7 +91,10 @@ pub(super) async fn revert(cx: ConsoleRequest) -> PageResult {
     }
     let dry_run = !cx.form().has("confirmed");
     let results = cx
-        .call(RevertChanges { query: DryRun { dry_run }, body: RevertSpec { review, changes } })
+        .call(RevertChanges {
+            query: DryRun { dry_run },
+            body: RevertSpec { review, changes, all: false },
+        })
         .await?;
     let possible: Vec<_> = results.iter().filter(|it| it.refusal.is_none()).collect();
     let count = counted(possible.len() as u64, "change", "changes");

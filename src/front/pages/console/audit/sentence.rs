@@ -1,6 +1,6 @@
 //! A change as a sentence: who has done what, to whom.
 
-use watchword_api::{ActorKind, AuditView};
+use watchword_api::{ActorKind, AuditTargetKind, AuditView, FieldView};
 
 use crate::console::audit::detail::quoted;
 use crate::console::component::capital;
@@ -8,9 +8,11 @@ use crate::console::component::capital;
 /// What follows the name of the author, by action. `{}` is what the change is about, and `{method}` a
 /// method of that person.
 const PHRASES: &[(&str, &str)] = &[
+    ("access.end", "revoked one of {}’s sessions"),
     ("admin.first", "made {} the first owner"),
     ("admin.link", "created a setup link for the first owner"),
     ("admin.set", "changed {}’s roles"),
+    ("audit.revert", "reverted a change to {}’s account"),
     ("backup.confirm_key", "confirmed the recovery key"),
     ("backup.download", "downloaded a backup"),
     ("backup.schedule", "set the backup schedule"),
@@ -28,12 +30,15 @@ const PHRASES: &[(&str, &str)] = &[
     ("certificate.renew", "requested renewal of the HTTPS certificate"),
     ("certificate.stop", "disabled automatic renewal of the HTTPS certificate"),
     ("certificate.upload", "uploaded an HTTPS certificate"),
+    ("client.add", "added the application {}"),
+    ("client.edit", "updated the application {}"),
+    ("client.remove", "removed the application {}"),
     ("client.expire", "removed an expired exemption from the application {}"),
     ("clock.correct", "corrected the cluster time"),
     ("device.add", "added {method} for {}"),
     ("device.advance", "updated one of {}’s methods from an imported file"),
     ("device.assign", "assigned a hardware token to {}"),
-    ("device.bar", "excluded one of {}’s methods from imports"),
+    ("device.bar", "excluded a method from imports for {}"),
     ("device.export", "exported the secret keys of {}"),
     ("device.give_up", "cancelled enrolment of a method"),
     ("device.lose", "reported {method} on {}’s account as lost"),
@@ -44,6 +49,11 @@ const PHRASES: &[(&str, &str)] = &[
     ("device.synced", "used a passkey that is no longer device-bound"),
     ("device.test", "tested {}’s phone"),
     ("device.try", "started enrolling a method"),
+    ("dictionary.add", "saved the RADIUS dictionary {}"),
+    ("dictionary.remove", "removed the RADIUS dictionary {}"),
+    ("directory.add", "added the directory {}"),
+    ("directory.edit", "updated the directory {}"),
+    ("directory.remove", "removed the directory {}"),
     ("disconnect.approve", "approved a mass disconnect from the application {}"),
     ("disconnect.dismiss", "dismissed a mass disconnect from the application {}"),
     ("drill.end", "ended the failover drill of {}"),
@@ -68,23 +78,36 @@ const PHRASES: &[(&str, &str)] = &[
     ("node.remove", "removed node {} from the cluster"),
     ("user.test", "tested a sign-in as {}"),
     ("user.test_password", "tested a directory password for {}"),
+    ("outbox.retry", "retried the rejected messages"),
     ("passkey.roots", "changed the trusted attestation roots"),
     ("policy.expire", "removed an expired exemption from the policy {}"),
     ("policy.remove", "removed the policy {}"),
     ("policy.set", "saved the policy {}"),
+    ("provider.add", "added the provider {}"),
+    ("provider.edit", "updated the provider {}"),
+    ("provider.remove", "removed the provider {}"),
     ("provider.test", "sent a test through the provider {}"),
+    ("recording.add", "saved the voice recording {}"),
+    ("recording.remove", "removed the voice recording {}"),
     ("rekey.begin", "started data encryption key rotation"),
     ("rekey.finish", "completed data encryption key rotation"),
     ("restore_review.reinstate", "undid a revocation that the restore had kept, for {}"),
+    ("role.remove", "removed the role {}"),
+    ("role.set", "saved the role {}"),
     ("session.end_others", "revoked {}’s other sessions"),
     ("session.end", "revoked all of {}’s sessions"),
     ("settings.set", "updated settings"),
     ("setup.hide", "hid the setup checklist"),
     ("setup.show", "restored the setup checklist"),
     ("signing_key.activate", "activated the signing key {}"),
+    ("signing_key.add", "added the signing key {}"),
+    ("signing_key.remove", "removed the signing key {}"),
     ("site.allow_alone", "enabled offline mode for the site {}"),
     ("site.forbid_alone", "disabled offline mode for the site {}"),
     ("site.reclaim", "reclaimed leases from lost deputy nodes"),
+    ("source.add", "added the sync source {}"),
+    ("source.edit", "updated the sync source {}"),
+    ("source.remove", "removed the sync source {}"),
     ("source.approve", "approved pending deprovisioning for the sync source {}"),
     ("source.confirm_links", "confirmed user links for the sync source {}"),
     ("source.put_group", "saved the SCIM group {}"),
@@ -141,19 +164,14 @@ const PHRASES: &[(&str, &str)] = &[
     ("user.withdraw_invitation", "revoked {}’s invitation"),
 ];
 
-/// The verbs of all other actions, which are named `thing.verb`.
-const VERBS: [(&str, &str); 5] = [
-    ("add", "added"),
-    ("delete", "deleted"),
-    ("edit", "updated"),
-    ("remove", "removed"),
-    ("set", "saved"),
-];
+/// For an action of a later release.
+const UNKNOWN: &str = "performed the unknown action {action} on {}";
 
 /// Such as "ann blocked carl."
 pub(super) fn of(change: &AuditView) -> String {
     if change.sync_source.is_some() && change.action == "source.run" {
-        return format!("{} ran a directory sync.", change.initiator());
+        let did = if has_failed(change) { "failed to sync" } else { "ran a directory sync" };
+        return format!("{} {did}.", change.initiator());
     }
     // It keeps its spelling, so that it can be copied into the filter.
     let author = if change.by.is_empty() { "Someone".to_owned() } else { change.initiator() };
@@ -180,20 +198,26 @@ fn predicate(change: &AuditView) -> String {
     parts.join(&change.about)
 }
 
+fn is_about_a_key(change: &AuditView) -> bool {
+    let is_holder =
+        |it: &FieldView| it.field == "holder" && it.before.as_deref() == Some("application");
+    change.fields.iter().any(is_holder)
+        || change.target.as_ref().is_some_and(|it| it.kind == AuditTargetKind::Application)
+}
+
+fn has_failed(change: &AuditView) -> bool {
+    change.fields.iter().any(|field| field.field == "failure")
+}
+
 fn is_about_a_person(action: &str) -> bool {
     let things = ["user.", "device.", "admin.", "session.", "browser.", "access."];
     things.iter().any(|thing| action.starts_with(thing))
 }
 
 fn phrase(action: &str) -> String {
-    if let Some((_, phrase)) = PHRASES.iter().find(|(known, _)| *known == action) {
-        return (*phrase).to_owned();
-    }
-    let (thing, verb) = action.split_once('.').unwrap_or((action, "edit"));
-    let thing = if thing == "client" { "application".to_owned() } else { thing.replace('_', " ") };
-    match VERBS.iter().find(|(known, _)| *known == verb) {
-        Some((_, did)) => format!("{did} the {thing} {{}}"),
-        None => format!("performed “{}” on the {thing} {{}}", verb.replace('_', " ")),
+    match PHRASES.iter().find(|(known, _)| *known == action) {
+        Some((_, phrase)) => (*phrase).to_owned(),
+        None => UNKNOWN.replace("{action}", &quoted(action)),
     }
 }
 
@@ -203,13 +227,15 @@ fn special(change: &AuditView) -> Option<&'static str> {
     let now = |name: &str| field(name).and_then(|field| field.after.as_deref());
     let is_in_stock = field("serial").is_some() && field("user").is_none();
     Some(match &*change.action {
-        "access.end" if field("holder.user").is_some() => "revoked one of {}’s sessions",
-        "access.end" => "revoked an API key for the application {}",
+        "access.end" if is_about_a_key(change) => "revoked an API key for the application {}",
+        "audit.revert" if change.about.is_empty() => "reverted a change",
+        "device.renew" if field("kind.value.1.answer").is_some() => "saved {}’s security questions",
         "device.add" if is_in_stock => "added the unassigned hardware token {}",
         "device.revoke" if is_in_stock => "deleted the unassigned hardware token {}",
         "device.assign" if now("user").is_none() => "unassigned {}’s hardware token",
         "user.edit" if now("enabled") == Some("no") => "disabled {}",
         "user.edit" if now("enabled") == Some("yes") => "enabled {}",
+        "source.run" if has_failed(change) => "failed to sync {}",
         _ => return None,
     })
 }

@@ -15,16 +15,21 @@ use crate::console::shared::url::address;
 
 /// The rows of a section on the page. The file has all.
 const ROWS_MAX: usize = 1_000;
+const USUAL_PERIOD: &str = "last-quarter";
 
 pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
-    let chosen = period::chosen(&cx.query, "last-quarter");
-    let found =
-        cx.call(ShowEvidence { query: EvidenceQuery { period: Some(chosen.clone()) } }).await;
+    let filter = Form::filter(&cx, period::fields(&cx.query, USUAL_PERIOD));
+    let chosen = match period::chosen(&cx.query, USUAL_PERIOD) {
+        Ok(chosen) => chosen,
+        Err(mistake) => {
+            return cx.show(View::new("Evidence report").with(filter.marking(Some(&mistake))));
+        }
+    };
+    let found = cx.call(ShowEvidence { query: EvidenceQuery { period: Some(chosen) } }).await;
     if cx.query.has("csv") {
         let rows: Vec<_> = found?.csv_rows().into_iter().map(Vec::from).collect();
         return csv_export::cells("evidence", &EvidenceReport::CSV_HEADINGS, &rows);
     }
-    let filter = Form::filter(&cx, period::fields(&chosen));
     let report = match found {
         Ok(report) => report,
         Err(error) => {

@@ -61,7 +61,7 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
         .complete_since
         .map(|time| Text::quiet(format!("The sign-in log has no data before {time}.")));
     cx.show(
-        view(&cx, "Fraud reports")
+        view(&cx, "Fraud reports", "Sign-ins and changes that users reported as fraudulent.")
             .with(Card::of(table.otherwise("No fraud reports found.")).with_all(since)),
     )
 }
@@ -71,7 +71,7 @@ impl Report {
         Self {
             time: attempt.time.clone(),
             user: attempt.user.clone().unwrap_or_else(|| attempt.username.clone()),
-            what: format!("Prompt for a sign-in to {}", attempt.application),
+            what: format!("Prompt for a sign-in to {}", attempt.with_note(&attempt.application)),
             page: sign_ins::page_of(attempt),
             address: attempt.remote.clone(),
         }

@@ -11,6 +11,7 @@ use watchword_api::{
     MoveReport, MoveStatus, MovingUser, PeopleCount, Permission, ShowEvidence, ShowMove,
     ShowPeriodReport, UsageQuery, UsageReport, UserStatus,
 };
+use watchword_base::clock::{self, rfc3339};
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
@@ -173,9 +174,16 @@ pub(super) fn still_counting() -> Text {
     )
 }
 
-fn view(cx: &ConsoleRequest, title: &str) -> View {
+/// Every report says this, because it may be read on paper much later.
+fn generated() -> String {
+    format!("Generated {}.", rfc3339(clock::now()))
+}
+
+fn view(cx: &ConsoleRequest, title: &str, lead: &str) -> View {
     let file = address(&cx.path, cx.query.only(&["days", "status"]).chain([("csv", "yes")]));
-    View::new(title).offering([Action::link("Export", file)])
+    View::new(title)
+        .lead(format!("{lead} {}", generated()))
+        .offering([Action::link("Export", file)])
 }
 
 /// Rows of a page, or all of them for a file.
@@ -203,12 +211,12 @@ async fn enrolment(cx: ConsoleRequest) -> PageResult {
             Cell::number(count.of(status))
                 .to((count.of(status) > 0).then(|| people::list::page_of(status, group)))
         };
-        let active = count.total - count.of(UserStatus::Disabled);
+        let active = count.of(UserStatus::NotDisabled);
         let name = Cell::text(if group.is_empty() { all } else { group });
         let share = share(active - count.of(UserStatus::Unenrolled), active);
         vec![
             name,
-            Cell::number(active),
+            some(UserStatus::NotDisabled),
             share,
             some(UserStatus::Unenrolled),
             some(UserStatus::Telephone),
@@ -225,7 +233,9 @@ async fn enrolment(cx: ConsoleRequest) -> PageResult {
     }
     // To sort only the first rows would mislead.
     let table = if report.groups.len() < ROWS_MAX { table.sortable(&cx) } else { table };
-    let view = view(&cx, "Enrolment").lead(
+    let view = view(
+        &cx,
+        "Enrolment",
         "Disabled users are excluded. Select a number to view those users and send invitations.",
     );
     cx.show(view.with(Card::of(table).with_all(more_in_file(report.groups.len() + 1))))
@@ -277,13 +287,14 @@ async fn moving(cx: ConsoleRequest) -> PageResult {
     let who = Field::choice("status", "Status", [("", "All")].into_iter().chain(options));
     let people = Card::of(table.otherwise("No users found."))
         .with_all(more_in_file(usize::try_from(rows).unwrap_or(usize::MAX)));
-    let view = view(&cx, "Migration")
-        .lead(
-            "Users are permanently migrated once their first method is registered. Disabled \
+    let view = view(
+        &cx,
+        "Migration",
+        "Users are permanently migrated once their first method is registered. Disabled \
              users are excluded.",
-        )
-        .with(Card::of(Facts::new(counts)).with_all(applications))
-        .with(Form::filter(&cx, [who.value(chosen)]));
+    )
+    .with(Card::of(Facts::new(counts)).with_all(applications))
+    .with(Form::filter(&cx, [who.value(chosen)]));
     cx.show(if report.is_complete { view } else { view.with(still_counting()) }.with(people))
 }
 
@@ -318,9 +329,10 @@ async fn delivery(cx: ConsoleRequest) -> PageResult {
     if cx.query.has("csv") {
         return csv_export::table("delivery", &countries(&usage));
     }
-    let view = view(&cx, "Delivery")
-        .lead("Sign-ins that used SMS or a voice call, by phone number country.")
-        .with(filter);
+    let first_day = usage.periods.iter().filter_map(|day| day.since.get(..10)).min();
+    let since = first_day.map(|day| format!(" since {day}")).unwrap_or_default();
+    let lead = format!("Sign-ins that used SMS or a voice call{since}, by phone number country.");
+    let view = view(&cx, "Delivery", &lead).with(filter);
     cx.show(if usage.is_complete {
         let since = usage
             .complete_since

@@ -2,11 +2,14 @@
 
 use watchword_base::clock::{self, rfc3339};
 
-use crate::console::component::Field;
+use crate::console::component::{Field, Mistake};
 use crate::console::shared::form_data::FormData;
 
 /// The parameters of these fields.
 pub(super) const PARAMETERS: [&str; 3] = ["period", "first", "last"];
+
+/// The entry of the list that stands for the two dates.
+const CUSTOM: &str = "custom";
 
 const RECENT: [(&str, &str); 8] = [
     ("7d", "Last 7 days"),
@@ -33,19 +36,23 @@ const MONTHS: [&str; 12] = [
     "December",
 ];
 
-/// The period that `query` asks for, as the API reads it. Dates win over the list.
-pub(super) fn chosen(query: &FormData, usual: &str) -> String {
-    match (query.given("first"), query.given("last")) {
-        (Some(first), Some(last)) => format!("{first}..{last}"),
-        (Some(day), None) | (None, Some(day)) => day.to_owned(),
-        (None, None) => query.text("period").unwrap_or_else(|| usual.to_owned()),
+/// The period that `query` asks for, as the API reads it. A form always sends the dates, so they count
+/// only if the list says so.
+pub(super) fn chosen(query: &FormData, usual: &str) -> Result<String, Mistake> {
+    match (entry(query, usual), query.given("first"), query.given("last")) {
+        (CUSTOM, Some(first), Some(last)) => Ok(format!("{first}..{last}")),
+        (CUSTOM, Some(day), None) | (CUSTOM, None, Some(day)) => Ok(day.to_owned()),
+        (CUSTOM, None, None) => Err(Mistake { field: "first", text: "select a date" }),
+        (period, ..) => Ok(period.to_owned()),
     }
 }
 
-/// A list of periods with `chosen` selected, and two dates for any other.
-pub(super) fn fields(chosen: &str) -> [Field; 3] {
+/// A list of periods, and two dates for any other.
+pub(super) fn fields(query: &FormData, usual: &str) -> [Field; 3] {
+    let chosen = entry(query, usual);
     let mut options: Vec<_> =
         RECENT.map(|(value, label)| (value.to_owned(), label.to_owned())).into();
+    options.push((CUSTOM.to_owned(), "Custom range".to_owned()));
     options.extend(earlier(&rfc3339(clock::now())));
     if options.iter().all(|(value, _)| value != chosen) {
         options.push((chosen.to_owned(), chosen.replace("..", " to ")));
@@ -53,9 +60,15 @@ pub(super) fn fields(chosen: &str) -> [Field; 3] {
     let options = options.iter().map(|(value, label)| (value.as_str(), label.as_str()));
     [
         Field::choice("period", "Period", options).value(chosen),
-        Field::date("first", "Or start date"),
-        Field::date("last", "End date"),
+        Field::date("first", "Start date").only_if("period", CUSTOM),
+        Field::date("last", "End date").only_if("period", CUSTOM),
     ]
+}
+
+/// What is selected in the list. A link may have only dates.
+fn entry<'a>(query: &'a FormData, usual: &'a str) -> &'a str {
+    let has_date = query.given("first").or(query.given("last")).is_some();
+    query.given("period").unwrap_or(if has_date { CUSTOM } else { usual })
 }
 
 /// The quarters and months of the year before the last ones.

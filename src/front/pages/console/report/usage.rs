@@ -8,7 +8,7 @@ use watchword_api::{
 };
 use watchword_sign_in::{PageError, PageResult};
 
-use super::{period, share};
+use super::{generated, period, share};
 use crate::console::application;
 use crate::console::component::{
     Action, Card, CardColumns, Cell, Chart, Field, Figures, Form, Shares, Table, Text, Tone, View,
@@ -18,8 +18,15 @@ use crate::console::shared::csv_export;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::address;
 
+const USUAL_PERIOD: &str = "30d";
+
 pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
-    let chosen = period::chosen(&cx.query, "30d");
+    let chosen = match period::chosen(&cx.query, USUAL_PERIOD) {
+        Ok(chosen) => chosen,
+        Err(mistake) => {
+            return cx.show(View::new("Usage").with(filter(&cx).await?.marking(Some(&mistake))));
+        }
+    };
     let application = cx.query.text("application");
     let group = cx.query.text("group");
     let found = cx
@@ -31,7 +38,7 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
         let rows: Vec<_> = found?.csv_rows().into_iter().map(Vec::from).collect();
         return csv_export::cells("usage", &PeriodReport::CSV_HEADINGS, &rows);
     }
-    let filter = filter(&cx, &chosen).await?;
+    let filter = filter(&cx).await?;
     let report = match found {
         Ok(report) => report,
         Err(error) => {
@@ -44,8 +51,11 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     let period = &report.period;
     let view = View::new(format!("Usage: {}", report.title()))
         .lead(format!(
-            "{} to {}, in the time zone {}.",
-            period.first_day, period.last_day, period.time_zone
+            "{} to {}, in the time zone {}. {}",
+            period.first_day,
+            period.last_day,
+            period.time_zone,
+            generated()
         ))
         .offering([Action::link("Export", address(&cx.path, selection))])
         .with(filter)
@@ -84,7 +94,7 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     )
 }
 
-async fn filter(cx: &ConsoleRequest, chosen: &str) -> Result<Form, PageError> {
+async fn filter(cx: &ConsoleRequest) -> Result<Form, PageError> {
     let (applications, groups) = futures::try_join!(
         cx.call_if_allowed(ListApplications {}),
         cx.call_if_allowed(ListGroups { query: GroupQuery::default() }),
@@ -99,7 +109,10 @@ async fn filter(cx: &ConsoleRequest, chosen: &str) -> Result<Form, PageError> {
     });
     let groups = groups
         .map(|page| choice("group", "Group", page.items.into_iter().map(|it| it.name).collect()));
-    Ok(Form::filter(cx, period::fields(chosen).into_iter().chain(applications).chain(groups)))
+    Ok(Form::filter(
+        cx,
+        period::fields(&cx.query, USUAL_PERIOD).into_iter().chain(applications).chain(groups),
+    ))
 }
 
 pub(in crate::console) fn applications(cx: &ConsoleRequest, all: &[ApplicationCount]) -> Table {

@@ -8,7 +8,7 @@ use watchword_api::{
 use watchword_base::clock;
 use watchword_sign_in::{PageError, PageResult};
 
-use super::{browser, current_rule, reason, result, user_link};
+use super::{browser, current_rule, origin, reason, result, user_link};
 use crate::console::application;
 use crate::console::component::{Action, Card, CardColumns, Cell, Facts, Table, Text, Tone, View};
 use crate::console::shared::request::ConsoleRequest;
@@ -33,7 +33,8 @@ pub(super) async fn show(Path(number): Path<u64>, cx: ConsoleRequest) -> PageRes
     let nearby = (!nearby.is_empty())
         .then(|| Card::new("Related requests").with(super::table_of_user(&nearby)));
     let all = Action::link("View user's sign-ins", address("sign-ins", [("user", name(&attempt))]));
-    let view = View::new("Sign-in details").state(result(&attempt)).offering([all]);
+    let title = if attempt.test.is_some() { "Test sign-in details" } else { "Sign-in details" };
+    let view = View::new(title).state(result(&attempt)).offering([all]);
     cx.show(view.with_all(explanation(&attempt)).with(CardColumns {
         wide: [steps].into_iter().chain(rule).chain(nearby).collect(),
         narrow: vec![Card::new("Request").with(request(&cx, &attempt))],
@@ -146,11 +147,12 @@ fn wrong_password_beside<'a>(
 
 fn request(cx: &ConsoleRequest, attempt: &AttemptView) -> Facts {
     let is_listed = attempt.client_kind.is_some() && cx.may::<ShowApplication>();
-    let application = Cell::text(&attempt.application)
-        .to(is_listed.then(|| application::page_of(&attempt.client)));
+    let application =
+        super::application(attempt).to(is_listed.then(|| application::page_of(&attempt.client)));
     let remote = address("sign-ins", [("remote", &*attempt.remote), ("hours", "720")]);
     let typed = Some(&attempt.username).filter(|typed| *typed != name(attempt));
     let alone = attempt.alone.as_ref();
+    let has_message = !attempt.text.is_empty() && attempt.test.is_none();
     let facts = [
         ("Time", Some(Cell::text(&attempt.time))),
         ("User", Some(Cell::text(name(attempt)).to(user_link(cx, attempt)))),
@@ -158,12 +160,12 @@ fn request(cx: &ConsoleRequest, attempt: &AttemptView) -> Facts {
         ("Application", Some(application)),
         (
             "IP address",
-            (!attempt.remote.is_empty()).then(|| Cell::text(&attempt.remote).to(remote)),
+            (!origin(attempt).is_empty()).then(|| Cell::text(&attempt.remote).to(remote)),
         ),
         ("Browser", attempt.browser.as_ref().map(|it| Cell::text(browser(Some(it))))),
         ("Method", attempt.method_name.as_ref().map(Cell::text)),
         ("Method ID", attempt.method_id.as_ref().map(Cell::text)),
-        ("Message", (!attempt.text.is_empty()).then(|| Cell::text(&attempt.text))),
+        ("Message", has_message.then(|| Cell::text(&attempt.text))),
         (
             "Node",
             attempt.node.map(|id| {

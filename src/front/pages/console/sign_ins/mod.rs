@@ -129,7 +129,7 @@ fn filter(cx: &ConsoleRequest, mut applications: Vec<String>, shown: &[AttemptVi
     let client = cx.query.given("client");
     let of_client = client.map(|name| shown.first().map_or(name, |one| one.application.as_str()));
     let chosen = cx.query.given("application").or(of_client);
-    // Removed applications are not listed, but their sign-ins are still there.
+    // Not all removed applications are listed, but their sign-ins are still there.
     for name in shown.iter().map(|one| one.application.as_str()).chain(chosen) {
         if applications.iter().all(|listed| listed != name) {
             applications.push(name.to_owned());
@@ -149,6 +149,7 @@ fn filter(cx: &ConsoleRequest, mut applications: Vec<String>, shown: &[AttemptVi
         ("incomplete", "Incomplete"),
         ("alone", "Offline sign-ins"),
         ("objected", "Offline conflicts"),
+        ("tests", "Administrators' tests"),
     ];
     let codes = ReasonCode::ALL.iter().filter(|code| **code != ReasonCode::Superseded);
     let mut codes: Vec<_> = codes.map(|code| (code.as_str(), code.label())).collect();
@@ -214,6 +215,7 @@ fn selection(filter: &FormData) -> Result<AttemptQuery, PageError> {
         incomplete,
         alone: result == "alone",
         objected: result == "objected",
+        tests: (result == "tests").then_some(true),
         since: since.or(range.as_ref().map(|range| range.start)),
         until: range.map(|range| range.end),
         ..AttemptQuery::default()
@@ -252,9 +254,9 @@ pub(super) async fn wait(cx: &ConsoleRequest, mut from: u64) -> Result<(), PageE
 pub(super) fn table(cx: &ConsoleRequest, attempts: &[AttemptView], is_brief: bool) -> Table {
     let row = |one: &AttemptView| {
         let user = Cell::text(&one.username).to(user_link(cx, one));
-        let mut row = vec![time(one), user, Cell::text(&one.application), result(one), reason(one)];
+        let mut row = vec![time(one), user, application(one), result(one), reason(one)];
         row.extend(
-            (!is_brief).then(|| Cell::text(&one.remote).aside(browser(one.browser.as_ref()))),
+            (!is_brief).then(|| Cell::text(origin(one)).aside(browser(one.browser.as_ref()))),
         );
         row
     };
@@ -266,7 +268,7 @@ pub(super) fn table(cx: &ConsoleRequest, attempts: &[AttemptView], is_brief: boo
 
 /// The same for one user's sign-ins.
 pub(super) fn table_of_user(attempts: &[AttemptView]) -> Table {
-    let row = |one| vec![time(one), Cell::text(&one.application), result(one), reason(one)];
+    let row = |one| vec![time(one), application(one), result(one), reason(one)];
     Table::new(&["Time", "Application", "Result", "Reason"], attempts.iter().rev().map(row))
 }
 
@@ -276,6 +278,15 @@ pub(super) fn page_of(attempt: &AttemptView) -> String {
 
 fn time(attempt: &AttemptView) -> Cell {
     Cell::text(&attempt.time).to(page_of(attempt))
+}
+
+fn application(attempt: &AttemptView) -> Cell {
+    Cell::text(&attempt.application).aside(attempt.application_note())
+}
+
+/// A test comes from no address.
+fn origin(attempt: &AttemptView) -> &str {
+    if attempt.test.is_some() { "" } else { &attempt.remote }
 }
 
 fn user_link(cx: &ConsoleRequest, attempt: &AttemptView) -> Option<String> {
@@ -321,6 +332,7 @@ async fn chunk(cx: &ConsoleRequest, from: Option<u64>) -> Result<CsvChunk<u64>, 
             "refused"
         };
         let label = one.reason_label().to_owned();
+        let note = one.application_note();
         let alone = one.alone.map(|alone| (alone.site, alone.objection.unwrap_or_default()));
         let (site, objection) = alone.unwrap_or_default();
         let texts = [
@@ -333,6 +345,7 @@ async fn chunk(cx: &ConsoleRequest, from: Option<u64>) -> Result<CsvChunk<u64>, 
             objection,
             one.reason_code.map(|code| code.to_string()).unwrap_or_default(),
             label,
+            note,
         ];
         [Cell::time(&one.time)].into_iter().chain(texts.map(Cell::text)).collect()
     };
@@ -348,6 +361,7 @@ async fn chunk(cx: &ConsoleRequest, from: Option<u64>) -> Result<CsvChunk<u64>, 
             "objection",
             "reason_code",
             "reason_label",
+            "application_note",
         ],
         page.items.into_iter().map(row),
     );

@@ -9,7 +9,7 @@ use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
     Action, Actions, Card, CardColumns, Cell, Count, Counters, Facts, Live, OrderedItem,
-    OrderedList, Stack, Text, Tone, View, counted, figure, headcount, sentence,
+    OrderedList, Stack, Text, Tone, View, capital, counted, figure, headcount, sentence,
 };
 use crate::console::directory;
 use crate::console::shared::request::ConsoleRequest;
@@ -150,8 +150,13 @@ fn counts(draft: &SourceDraft) -> Counters {
     let people = |status| address("people", [("source", &*source.name), ("status", status)]);
     let word = |count: usize, one, many| if count == 1 { one } else { many };
     let all = [
-        (source.people, word(source.people, "user", "users"), "from this sync source", people("")),
-        (source.leavers, "deprovisioned", "disabled by sync", people("disabled")),
+        (
+            source.people,
+            word(source.people, "user", "users"),
+            "from this sync source",
+            people("synced"),
+        ),
+        (source.leavers, "deprovisioned", "disabled by sync", people("deprovisioned")),
         (source.waiting, "pending deprovisioning", "approval required", draft.page("/waiting")),
         (source.passed_over, "skipped", "view reasons", draft.page("/passed-over")),
     ];
@@ -227,12 +232,7 @@ fn last_run(cx: &ConsoleRequest, draft: &SourceDraft) -> Option<Card> {
 }
 
 fn run_facts(run: &RunView) -> Facts {
-    let done: Vec<_> =
-        run.counts().map(|(count, what)| format!("{} {what}", figure(count as u64))).collect();
-    Facts::new([
-        ("Finished", run.ended.clone()),
-        ("Result", if done.is_empty() { "No changes".to_owned() } else { done.join(", ") }),
-    ])
+    Facts::new([("Finished", run.ended.clone()), ("Result", capital(&run.summary()))])
 }
 
 fn settings(cx: &ConsoleRequest, draft: &SourceDraft) -> Card {
