@@ -29,7 +29,9 @@ pub use application::ApplicationVisit;
 pub use campaign::CampaignNotice;
 pub use error_page::{FailedRequest, PageError};
 pub use page::{MessagePage, Page, PageResult, render, render_as};
-pub use refusal::{ACCESS_PASS_REQUIRED, PASSKEY_REQUIRED, STRONGER_METHOD_REQUIRED};
+pub use refusal::{
+    ACCESS_PASS_REQUIRED, NO_USABLE_METHOD, PASSKEY_REQUIRED, STRONGER_METHOD_REQUIRED,
+};
 pub use site::{Site, SiteProfile};
 pub use slow_page::keep_alive;
 pub use static_file::StaticFile;

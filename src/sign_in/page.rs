@@ -77,6 +77,11 @@ impl Page {
         self.translation.say_prompt(prompt)
     }
 
+    /// The same page in the language that its user has stored, if there is one.
+    pub fn in_language(self, code: Option<&str>) -> Self {
+        Self { translation: code.and_then(Translation::of).unwrap_or(self.translation), ..self }
+    }
+
     /// The two letters of the page's language.
     pub fn language(&self) -> &'static str {
         self.translation.code
@@ -193,14 +198,12 @@ impl Visitor {
 
     /// A page for the owner of `account`.
     pub async fn page_of(&self, account: &AccountView) -> Page {
-        let page = self.page().await;
-        let translation =
-            account.language.as_deref().and_then(Translation::of).unwrap_or(page.translation);
+        let page = self.page().await.in_language(account.language.as_deref());
         let name = match account.full_name.as_str() {
             "" => account.username.as_str(),
             name => name,
         };
-        Page { translation, person: Some(name.to_owned()), ..page }
+        Page { person: Some(name.to_owned()), ..page }
     }
 
     /// The language of the browser, for somebody who has none yet. `None` also if the pages do not

@@ -24,6 +24,11 @@ pub const ACCESS_PASS_REQUIRED: &str = english(
     "As an administrator, you cannot add a method with the ones that you have. Ask an owner for a temporary access pass, and sign in to the account portal with it.",
 );
 
+/// For a user none of whose methods works, or who has none left.
+pub const NO_USABLE_METHOD: &str = english(
+    "You have no sign-in method that works here. Ask your help desk for a temporary access pass, and then sign in again.",
+);
+
 /// For a change that no other method can confirm.
 pub const PASSKEY_REQUIRED: &str = english(
     "Verify with your passkey to continue. If you have lost it, or have only just added it, contact your help desk.",

@@ -43,8 +43,10 @@ const ENTERED_SECONDS: u32 = 60;
 const WAY_BACK: &str = "watchword-back";
 /// Longest text that is kept, in bytes. Browsers drop cookies above 4,096.
 const TEXT_BYTES_MAX: usize = 2_048;
-/// The cookie with the language that somebody has chosen before signing in.
-const LANGUAGE: &str = "watchword-language";
+/// The cookie with the language that somebody has chosen in this browser, for all sites of the host.
+const LANGUAGE: &str = "watchword-locale";
+/// The same with the stored language of the user who signs in. A choice in the browser wins.
+const USER_LANGUAGE: &str = "watchword-user-locale";
 /// How long the cookies of a sign-in are kept, in seconds. The nodes end it earlier.
 const LOGIN_SECONDS: u32 = 900;
 pub(crate) const YEAR_SECONDS: u32 = 365 * 24 * 3_600;
@@ -83,6 +85,8 @@ pub struct Visitor {
     pub(crate) user_agent: Option<HeaderValue>,
     /// The language, if the browser or the person says one that there is.
     pub(crate) translation: Option<&'static Translation>,
+    /// The stored language of the user who has signed in last.
+    user_language: Option<String>,
     /// Whether a page has sent the request by itself. Its calls do not keep a session from timing out.
     pub is_background: bool,
     /// Whether htmx has sent the request.
@@ -100,6 +104,8 @@ impl FromRequestParts<Site> for Visitor {
         let headers = &parts.headers;
         let from = parts.extensions.get::<Sender>().copied();
         let chosen = cookie(headers, LANGUAGE).and_then(|code| Translation::of(&code));
+        let user_language = cookie(headers, USER_LANGUAGE);
+        let chosen = chosen.or_else(|| Translation::of(user_language.as_deref()?));
         let application = parts.extensions.get::<ApplicationVisit>().cloned();
         let chosen = chosen.or_else(|| Translation::of(application.as_ref()?.language.as_deref()?));
         Ok(Self {
@@ -125,6 +131,7 @@ impl FromRequestParts<Site> for Visitor {
                 Some(code) => Translation::of(code),
                 None => chosen.or_else(|| accepted(headers)),
             },
+            user_language,
             is_background: false,
             is_htmx: headers.contains_key("hx-request"),
             is_plain: parts.extensions.get::<PlainHttp>().is_some(),
@@ -335,13 +342,27 @@ impl Visitor {
         self.remove_session_cookies(&mut response, self.site.profile.root());
         self.set_cookie(&mut response, ENTERED, "", Some(0));
         self.forget_key(&mut response);
+        self.keep_user_language(&mut response, None);
         self.clear_pending_login(response)
     }
 
     /// Keeps the language.
     pub fn set_language(&self, mut response: Response, language: &str) -> Response {
-        self.set_site_cookie(&mut response, LANGUAGE, language, Some(YEAR_SECONDS));
+        self.set_cookie_at(&mut response, "/", (LANGUAGE, language), Some(YEAR_SECONDS));
         response
+    }
+
+    /// Keeps the stored language of the user who signs in, or forgets that of the one before.
+    pub(crate) fn keep_user_language(&self, response: &mut Response, language: Option<&str>) {
+        if language != self.user_language.as_deref() {
+            let seconds = language.is_none().then_some(0);
+            self.set_cookie_at(
+                response,
+                "/",
+                (USER_LANGUAGE, language.unwrap_or_default()),
+                seconds,
+            );
+        }
     }
 }
 

@@ -203,11 +203,12 @@ impl Accesses {
         self.end_secret(id, now)
     }
 
-    /// The portal session that the console session `id` has opened. Only those two share an attempt.
+    /// The portal session that the session `id` has opened. Only those two share an attempt.
     pub(crate) fn portal_session_of(&self, id: AccessId) -> Option<AccessId> {
-        let Holder::Person { user, attempt, client: CONSOLE } = self.get(id)?.holder else {
+        let Holder::Person { user, attempt, client } = self.get(id)?.holder else { return None };
+        if client == PORTAL {
             return None;
-        };
+        }
         let holder = Holder::Person { user, attempt, client: PORTAL };
         self.sessions_of(user).find(|&other| self.get(other).is_some_and(|it| it.holder == holder))
     }

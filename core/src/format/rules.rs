@@ -259,6 +259,10 @@ rules! {
         keeps_record_context,
         /// A user without a method has longer to add one.
         extends_first_enrolment,
+        /// A sign-in to a web application that the portal would have accepted opens the portal.
+        continues_in_portal,
+        /// A web application can have a launch URL.
+        has_launch_urls,
 
         // Upgrades.
         /// The owners get the notices of sensitive changes until somebody names recipients.

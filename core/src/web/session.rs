@@ -119,7 +119,16 @@ impl WebSession {
     /// Whether its first factor counts at `client`. The first source that knows a user decides, so the
     /// client must begin with the same sources.
     pub fn has_password_for(&self, state: &State, user: &User, client: &Client) -> bool {
-        let policy = &client.policy;
+        client.web().is_some() && self.has_password_under(state, user, &client.policy)
+    }
+
+    /// The same for any client that has this `policy`.
+    pub(crate) fn has_password_under(
+        &self,
+        state: &State,
+        user: &User,
+        policy: &ClientPolicy,
+    ) -> bool {
         let sources = policy.first_factor.sources_for(state, user);
         let skips_local = state.rules().knows_password_source && user.password.is_none();
         let deciding = sources.iter().filter(|source| !(skips_local && **source == Source::Local));
@@ -128,7 +137,7 @@ impl WebSession {
                 || deciding.clone().take(shown.sources.len()).eq(shown.sources.iter());
             !shown.sources.is_empty() && is_alike && (policy.passkey_alone || !shown.is_passkey)
         };
-        client.web().is_some() && self.password.as_ref().is_some_and(counts)
+        self.password.as_ref().is_some_and(counts)
     }
 
     /// The latest second factor that counts for `user` at `client`, at `now`. That of the attempt

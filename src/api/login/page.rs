@@ -50,6 +50,12 @@ pub struct PageProgress {
     /// With the cause `no_method`: what the application requires.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub need: Option<MethodNeed>,
+    /// Whether the user has nothing that could be shown as the second factor (portal).
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_no_usable_method: bool,
+    /// The language that the user has chosen. Absent until the password was right.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub language: Option<String>,
     /// Whether the user can have an invitation emailed to the address on file.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub may_request_invitation: bool,

@@ -64,7 +64,7 @@ operations! {
         answer: NoContent,
     }
 
-    /// Open a portal session from a console session. It has no role, and ends with the console session.
+    /// Open a portal session from a console session, or right after a sign-in to a web application.
     AddPortalSession: POST "/sessions/portal" {
         audience: SignedIn,
         influence: Caller,

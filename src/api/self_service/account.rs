@@ -68,6 +68,13 @@ operations! {
         answer: NoContent,
     }
 
+    /// List the applications that one could no longer sign in to without a method.
+    PreviewOwnRemoval: GET "/account/methods/{id}/removal" {
+        audience: SignedIn,
+        path: { id: String },
+        answer: Json<RemovalPreview>,
+    }
+
     /// Rename one's own method.
     RenameOwnMethod: PATCH "/account/methods/{id}" {
         audience: SignedIn,
@@ -216,7 +223,7 @@ pub struct AccountView {
     /// What a campaign asks of the person. Absent if none does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub campaign: Option<crate::CampaignTask>,
-    /// The web applications that the person may open, by name.
+    /// The web applications that have a launch URL and that the person can sign in to, by name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub web_applications: Vec<ApplicationLink>,
 }
@@ -226,8 +233,15 @@ pub struct AccountView {
 pub struct ApplicationLink {
     /// The name by which people know it.
     pub name: String,
-    /// The address of its site.
+    /// Its launch URL.
     pub url: String,
+}
+
+/// What would stop working without a method.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RemovalPreview {
+    /// The applications that accept no other everyday method of the user, by the names that people know.
+    pub applications: Vec<String>,
 }
 
 impl AccountView {
@@ -291,6 +305,12 @@ pub struct MethodView {
     /// The applications that accept passkeys, but not this one, or not yet (passkey).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub limits: Vec<MethodLimit>,
+    /// The deadline of a campaign that retires it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retirement: Option<String>,
+    /// Whether that deadline has passed, so that applications no longer accept it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_retired: bool,
 }
 
 /// Why an application does not accept a passkey. It has either `needs` or `waits_until`.

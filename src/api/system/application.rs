@@ -274,6 +274,9 @@ pub struct ClientView {
     /// For how many seconds a second factor counts at a web application. Absent: as long as its session.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_factor_seconds: Option<u64>,
+    /// Where users open a web application. Absent: it has no launch URL.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub launch_url: Option<String>,
     /// What only an application of OpenID Connect has.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub oidc: Option<OidcClientView>,
@@ -467,6 +470,10 @@ pub struct PolicyChange {
     /// one; a year or more: as long as the session. Only for web applications.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub second_factor_seconds: Option<u64>,
+    /// Where users open it, such as `https://wiki.example.org/`. Empty: the portal does not list it, unless
+    /// it uses forward auth. Only for web applications.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub launch_url: Option<String>,
     /// Milliseconds that the client waits for an answer.
     #[schemars(range(min = *CLIENT_TIMEOUT_MS.start(), max = *CLIENT_TIMEOUT_MS.end()))]
     pub timeout_ms: Option<u64>,
@@ -537,6 +544,7 @@ impl Blank for PolicyChange {
             shared_policy: None,
             groups: None,
             second_factor_seconds: None,
+            launch_url: None,
             timeout_ms: Some(Pace::default().timeout_ms),
             rate: Some(0),
             reply: Some(Vec::new()),

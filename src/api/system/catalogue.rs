@@ -93,6 +93,9 @@ pub struct CatalogueEntry {
     #[serde(default)]
     #[schemars(skip_serializing_if = "crate::common::is_new")]
     pub sets_claims: bool,
+    /// What to enter as `policy.launch_url`, if users open it in a browser and the entry does not know where.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub launch_url_hint: Option<String>,
 }
 
 /// An application to add from the catalogue.

@@ -58,7 +58,7 @@ pub enum AppError {
     #[error("too many attempts; try again later")]
     TooManyCodes,
     /// The code is right, but only the portal takes it.
-    #[error("this code requires a password; sign in to the portal and enter it there")]
+    #[error("this code works only in the portal; enter it on the portal's invitation page")]
     PasswordNeeded,
     /// The phone has done the same too often.
     #[error("too many requests from this phone; try again in a minute")]
@@ -114,6 +114,8 @@ pub struct EnrolledApp {
     pub is_on_trial: bool,
     /// Whether the nodes know where to send its pushes.
     pub has_push: bool,
+    /// The two letters of the language that its user has chosen.
+    pub language: Option<String>,
 }
 
 /// A user's answer in an app.
@@ -250,7 +252,11 @@ impl Prompts {
         };
         let needs_password = |state: &State| {
             let now = clock::now();
-            state.activations().get(&digest, now).is_some_and(|it| state.is_portal_only(it, now))
+            let Some(invitation) = state.activations().get(&digest, now) else { return false };
+            // A guest who used the code up here could never choose a password.
+            let is_guest =
+                state.has_guest_code(invitation.user) && state.awaits_password(invitation.user);
+            is_guest || state.is_portal_only(invitation, now)
         };
         if !is_enrolled && self.decider.look(needs_password) {
             return Err(AppError::PasswordNeeded);
@@ -318,6 +324,7 @@ impl Prompts {
                 issuer: state.settings().oath_issuer(),
                 is_on_trial: state.device(device).is_none(),
                 has_push: matches!(app.kind, Kind::App { push: Some(_), .. }),
+                language: user.profile.language.map(|language| language.to_string()),
             })
         });
         enrolled.ok_or(AppError::Unknown)

@@ -7,6 +7,7 @@
 mod entra_user;
 mod entry;
 mod microsoft_keys;
+mod portal_ticket;
 mod readiness;
 mod refusal_log;
 mod sealed;

@@ -6,24 +6,22 @@ use axum::response::Response;
 use axum::routing::{get, post};
 use axum::{Extension, Form, Router};
 use serde::Deserialize;
-use watchword_api::{CampaignTask, LoginCause, PORTAL_PAGE, PageStep};
+use watchword_api::{LoginCause, PageStep};
 use watchword_auth::web::{WebStep, WebVisitor};
-use watchword_base::clock;
 use watchword_base::error_chain::chain;
-use watchword_core::id::UserId;
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::browser::Browser;
 use watchword_sign_in::{
-    CampaignNotice, MessagePage, PASSWORD_CHANGED, Page, PageError, PageResult, Setback, Site,
-    SiteProfile, Translation, Visitor, english, render, render_as,
+    MessagePage, PASSWORD_CHANGED, Page, PageError, PageResult, Setback, Site, SiteProfile,
+    Translation, Visitor, english, render, render_as,
 };
 
-use crate::Sso;
 use crate::home::signed_in_name;
 use crate::pending::{self, Pending};
 use crate::profile::Applications;
 use crate::reply::{bad_request, or_unavailable};
 use crate::request::{Denial, Protocol, SignInRequest};
+use crate::{Sso, campaign};
 
 /// Answers a request that has just come from an application: at once if the session is enough, or else
 /// by leading to the sign-in.
@@ -60,6 +58,7 @@ pub(crate) fn pages() -> Router<Site> {
     Router::new()
         .route("/", get(resume))
         .route("/sign-in/verify", post(step_up))
+        .route("/sign-in/set-up", post(campaign::set_up))
         .route("/sign-in/skip", post(skip_prompt))
         .route("/sign-in/cancel", post(cancel))
         .route("/sign-in/language", post(set_language))
@@ -183,7 +182,7 @@ async fn first_page(
         None => page,
     };
     let denial = match next_step(sso, visitor, request, stage).await? {
-        WebStep::Prompt(user) => return prompt(sso, visitor, user).await,
+        WebStep::Prompt(user) => return campaign::prompt(sso, visitor, user).await,
         WebStep::Admitted(admission) => {
             let reply = request.accept(sso, admission).await?;
             return Ok(pending.close(visitor, reply.send_after_form(visitor).await?));
@@ -219,30 +218,6 @@ async fn first_page(
             Ok(render_as(StatusCode::FORBIDDEN, &page))
         }
     }
-}
-
-/// Tells a user who has just signed in what a campaign asks for.
-#[derive(Template)]
-#[template(path = "prompt.html")]
-struct PromptPage<'a> {
-    page: Page,
-    task: CampaignTask,
-    username: &'a str,
-    portal: &'a str,
-}
-
-async fn prompt(sso: &Sso, visitor: &Visitor, user: UserId) -> PageResult {
-    let found = sso.web.decider.look(|state| {
-        let (_, campaign) = state.campaign_prompt(user, clock::now().max(state.time()))?;
-        Some((CampaignTask::from(campaign), state.own_name(user)))
-    });
-    let Some((task, username)) = found else { return Ok(visitor.redirect("")) };
-    render(&PromptPage {
-        page: visitor.page().await,
-        task,
-        username: &username,
-        portal: PORTAL_PAGE,
-    })
 }
 
 /// Goes on to the application. A prompt never keeps anybody out, even if its skip cannot be recorded.

@@ -9,6 +9,7 @@
 //! A protocol reads a request and writes an answer. It shows no sign-in page and keeps nothing. `flow`
 //! asks `auth` what the browser must still show, and decides nothing either.
 
+mod campaign;
 mod entra;
 mod flow;
 mod home;

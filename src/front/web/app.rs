@@ -108,6 +108,9 @@ pub struct Activated {
     /// Whether the nodes know where to send its pushes.
     #[serde(default)]
     pub has_push: bool,
+    /// The two letters of the language that its user has chosen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub language: Option<String>,
 }
 
 /// Asks for the logins that wait for the app's user, or for the name of that user.
@@ -345,6 +348,7 @@ fn activated(app: &EnrolledApp) -> Activated {
         issuer: app.issuer.to_string(),
         on_trial: app.is_on_trial,
         has_push: app.has_push,
+        language: app.language.clone(),
     }
 }
 

@@ -11,7 +11,7 @@ use watchword_api::{
 };
 
 use crate::page::{Page, PageResult, render};
-use crate::refusal::ACCESS_PASS_REQUIRED;
+use crate::refusal::{ACCESS_PASS_REQUIRED, NO_USABLE_METHOD};
 use crate::step::need::{method_name, passkey_rule};
 use crate::step::pending::mark_of;
 use crate::step::setback::Setback;
@@ -263,6 +263,14 @@ struct InvitationNeededPage<'a> {
     question: &'a SecondFactorPrompt<'a>,
 }
 
+/// Nothing that the person has works, and only the help desk can change that.
+#[derive(Template)]
+#[template(path = "no_method.html")]
+struct NoMethodPage<'a> {
+    page: Page,
+    question: &'a SecondFactorPrompt<'a>,
+}
+
 /// The application will take a passkey that the person has, but not yet.
 #[derive(Template)]
 #[template(path = "not_yet.html")]
@@ -406,6 +414,10 @@ impl SecondFactorPrompt<'_> {
                 let (text, ticket) = (setback.text(), ticket.unwrap_or_default());
                 let portal = PORTAL_PAGE;
                 return render(&EnrolPage { page, question, text, portal, ticket, need });
+            }
+            let is_explained = matches!(setback.cause, LoginCause::Guessed | LoginCause::Reported);
+            if !is_explained && self.progress().is_some_and(|it| it.has_no_usable_method) {
+                return render(&NoMethodPage { page, question });
             }
             let locked_until = self.progress().and_then(|it| it.locked_until.as_deref());
             let may_retry = self.progress().is_some_and(|it| it.may_retry);

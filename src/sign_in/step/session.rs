@@ -136,6 +136,19 @@ pub(crate) async fn next_page(
     signed_in: Option<SignedIn>,
     answer: &PromptAnswer,
 ) -> PageResult {
+    let progress = signed_in.as_ref().and_then(|it| it.login.progress.clone());
+    let mut response = page_after(visitor, signed_in, answer).await?;
+    if let Some(progress) = progress {
+        visitor.keep_user_language(&mut response, progress.language.as_deref());
+    }
+    Ok(response)
+}
+
+async fn page_after(
+    visitor: &Visitor,
+    signed_in: Option<SignedIn>,
+    answer: &PromptAnswer,
+) -> PageResult {
     let is_for_application = visitor.site.profile.is_for_applications();
     match signed_in {
         Some(SignedIn { secret: Some(secret), login, .. }) => {

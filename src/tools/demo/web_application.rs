@@ -75,7 +75,11 @@ impl WebApplication {
             logout_uris: Some(vec![logout_uri.clone()]),
             ..OidcClientChange::default()
         });
-        let policy = PolicyChange { application: Some(TITLE.to_owned()), ..Default::default() };
+        let policy = PolicyChange {
+            application: Some(TITLE.to_owned()),
+            launch_url: Some(logout_uri.clone()),
+            ..Default::default()
+        };
         let body = ClientSpec { name: NAME.to_owned(), protocol, policy };
         let added = node.call(AddApplication { body })?.oidc;
         let (client_id, secret) = added

@@ -10,7 +10,7 @@ const GUID: &str = "aaaabbbb-0000-cccc-1111-dddd2222eeee";
 
 /// `y`: accepted. `-`: refused. The columns are the applications of [`add_all_kinds`], then the portal.
 #[rustfmt::skip]
-const MATRIX: [(&str, &str); 15] = [
+const MATRIX: [(&str, &str); 16] = [
     //radius sdk ldap logon adfs oidc api entra saml proxy portal
     ("y y y y y y y y y y -", r#"{"allowed_groups": ["staff"]}"#),
     ("y y y y y y y y y y y", r#"{"second_factor": "totp"}"#),
@@ -26,6 +26,7 @@ const MATRIX: [(&str, &str); 15] = [
     ("y y y y - - - - - - -", r#"{"require_user_match": false}"#),
     ("y y y - y y - y y y y", r#"{"number_matching": false}"#),
     ("- - - - - y - y y y -", r#"{"second_factor_seconds": 600}"#),
+    ("- - - - - y y y y y -", r#"{"launch_url": "https://start.example.org/"}"#),
     ("y y y y y y - y y y y", r#"{"rate": 7}"#),
 ];
 

@@ -57,6 +57,8 @@ fn a_passkey_that_a_token_has_added_waits_and_then_only_a_passkey_removes_it() {
         let mut replacing = tab.clone();
         follow(&mut replacing, "Replace").await;
         assert_says(&replacing, "Verify with your passkey to continue");
+        follow(&mut tab, "Remove").await;
+        assert_says(&tab, "you need another method to sign in to: payroll");
         press(&mut tab, "Remove", &[("what", "remove")]).await;
         press(&mut tab, "Verify now", &[]).await;
         touch(&mut tab, 7).await;

@@ -220,7 +220,7 @@ const journeys = {
     await steps.signIn(me, newcomer);
     await steps.choose(me, 'Authenticator app');
     await me.see('Code');
-    const key = await me.page.$eval('[name=key]', (field) => field.value);
+    const key = await me.page.$eval('[data-copy]', (button) => button.dataset.copy);
     // The next step is left for the sign-in.
     const step = Math.floor(Date.now() / 30_000);
     await me.page.type('[name=answer]', `${passcode(key, step)}\n`);

@@ -50,7 +50,7 @@ travel({
     await me.see('Choose a method');
     await me.press('Authenticator app');
     await doubleClick(scene, 'Continue');
-    const key = () => me.page.$eval('[name=key]', (field) => field.value);
+    const key = () => me.page.$eval('[data-copy]', (button) => button.dataset.copy);
     scene.key = await key();
     await me.page.reload();
     assert.equal(await key(), scene.key);

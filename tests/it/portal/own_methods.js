@@ -10,6 +10,7 @@ const WORKS = 'Your new sign-in method is ready to use';
 const portal = (company, page = '') => `${company.url}/MultiFactorAuth/${page}`;
 const shown = (company, name) => JSON.parse(company.run('user', 'show', name, '--format', 'json'));
 const sheetOf = (company) => shown(company, company.newcomer.name).devices.find(({ kind }) => kind === 'recovery')?.id;
+const setupKey = (me) => me.page.$eval('[data-copy]', (button) => button.dataset.copy);
 const value = (me, selector) => me.page.$eval(selector, (field) => field.value);
 
 /** Does something that leads to another page, and checks the language of that page. */
@@ -129,7 +130,7 @@ travel({
   async 'a new phone keeps its number, unless the person says otherwise'({ me }) {
     await add(me, 'Authenticator app');
     await me.see('Scan the QR code');
-    await send(me, { '#answer': passcode(await value(me, '[name=key]')) });
+    await send(me, { '#answer': passcode(await setupKey(me)) });
     const newPhone = async (...answers) => {
       await me.press('I have a new phone');
       await me.see('Are you keeping your number?');
@@ -192,7 +193,7 @@ travel({
       await me.page.click('[value=authenticator]');
       await click('main button');
       await send(me, { '#answer': '000000' });
-      await send(me, { '#answer': passcode(await value(me, '[name=key]')) });
+      await send(me, { '#answer': passcode(await setupKey(me)) });
       assert.equal(shown(company, name).language, language);
 
       // From now on, the browser has no say.

@@ -107,11 +107,14 @@ travel({
     await other.see('An application requires this passkey');
     await other.look('guarded-passkey');
     await other.press('Remove');
+    await other.see('you need another method to sign in to');
+    await other.look('remove-method');
+    await other.press('Remove');
     await other.see(NEEDS_PASSKEY);
     await other.press('Verify now');
     await usePasskey(other);
     await other.see('Your change was not saved');
-    await other.press('Report as lost');
+    await other.press('Remove');
     await other.see(NEEDS_PASSKEY);
     await openPortal(other, company);
     assert.ok((await home(other)).includes('Office key'));

@@ -7,7 +7,7 @@ use crate::access::actor::Actor;
 use crate::command::audit::{Audited, Subject};
 use crate::command::{Apply, Moment, NewDevice, Refusal};
 use crate::id::{AccessId, DeviceId, EnrolmentId, UserId};
-use crate::limits::ENROLMENT_MS;
+use crate::limits::{ENROLMENT_MS, FIRST_METHOD_MS};
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::user::activation::CodeDigest;
@@ -45,7 +45,9 @@ impl Apply for BeginEnrolment {
             return Err(Refusal::DeviceUnknown);
         }
         state.check_room(&user, matches!(self.method, NewMethod::App(_)), &self.replaces)?;
-        let until = at.now.plus_ms(ENROLMENT_MS);
+        let is_first = state.rules().extends_first_enrolment
+            && !state.devices_of(&user).any(|(_, device)| device.is_everyday());
+        let until = at.now.plus_ms(if is_first { FIRST_METHOD_MS } else { ENROLMENT_MS });
         let method = match &self.method {
             NewMethod::App(_) => None,
             NewMethod::Device(device) => {

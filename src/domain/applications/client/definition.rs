@@ -100,6 +100,7 @@ pub fn policy_of(state: &State, names: &Dictionary, client: &PutClient) -> Polic
         shared_policy: Some(shared.map_or_else(String::new, |shared| shared.name.to_string())),
         second_factor_seconds: web
             .map(|web| web.second_factor_ms.map_or(WHOLE_SESSION_SECONDS, |ms| ms / 1000)),
+        launch_url: web.map(|web| web.launch_url.to_string()),
         timeout_ms: Some(pace.timeout_ms),
         rate: Some(pace.rate_per_second.unwrap_or(0)),
         reply: fields.reply().map(|reply| rules_text(names, &reply.rules)),

@@ -84,6 +84,8 @@ pub(crate) fn page_view(page: &PageStatus, shown: LoginView, ticket: Option<Stri
         need: page.unmet.as_ref().map(need),
         needs_two_passcodes: page.is_budget_spent,
         needs_pin: page.is_budget_spent && page.has_pin,
+        has_no_usable_method: false,
+        language: None,
         may_request_invitation: false,
         portal_ticket: page.portal_ticket.clone(),
         may_retry: page.may_retry,

@@ -37,7 +37,7 @@ use watchword_core::user::strength::EnrolledBy;
 use watchword_core::{Command, Refusal};
 use zeroize::Zeroizing;
 
-use super::application::{limits, web_applications};
+use super::application::{limits, retirement, web_applications};
 use super::help_call::waits_for_passkey;
 use super::password::own_length_min;
 use crate::SelfService;
@@ -91,7 +91,18 @@ impl Handler<api::ShowAccount> for SelfService {
                 && state.check_level(&rename).is_ok();
             let is_guarded = !state.may_give_up((user, record), id, session);
             let limits = limits(&state, user, device, now);
-            MethodView { used, may_rename, is_guarded, limits, ..method_view(id, device) }
+            let end = retirement(&state, record, device);
+            let is_retired = end.is_some_and(|end| end <= now);
+            let retirement = end.map(rfc3339);
+            MethodView {
+                used,
+                may_rename,
+                is_guarded,
+                limits,
+                retirement,
+                is_retired,
+                ..method_view(id, device)
+            }
         };
         let settings = state.settings();
         let mut offers = state.offers_to(record, now);
@@ -128,7 +139,7 @@ impl Handler<api::ShowAccount> for SelfService {
             bypass_until: record.bypass_at(now).map(|bypass| rfc3339(bypass.until)),
             session: session.to_string(),
             campaign: state.open_campaigns(user, now).first().map(|(_, it)| (*it).into()),
-            web_applications: web_applications(&state, record),
+            web_applications: web_applications(&state, user, caller.context.from.as_str(), now),
         })
     }
 }
@@ -333,7 +344,12 @@ impl Handler<api::DisownLogin> for SelfService {
             .ok_or_else(|| AdminError::NotFound { what: "sign-in", name: number.to_string() })?;
         let reason = format!("login {number} to {} at {}", login.client, login.time).into();
         caller.propose(DisownLogin { user, session, reason }.into()).await?;
-        caller.logins.prompts.mail_fraud_report(&login.username, &login.application, &login.remote);
+        let details = watchword_core::outbox::FraudDetails {
+            username: login.username.as_str().into(),
+            application: login.application.as_str().into(),
+            remote: login.remote.as_str().into(),
+        };
+        caller.logins.prompts.mail_fraud_report(user, details);
         Ok(())
     }
 }
@@ -515,6 +531,8 @@ pub(crate) fn method_view(id: DeviceId, device: &Device) -> MethodView {
         used: None,
         is_guarded: false,
         limits: Vec::new(),
+        retirement: None,
+        is_retired: false,
     }
 }
 

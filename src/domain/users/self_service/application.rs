@@ -3,17 +3,24 @@
 use std::collections::BTreeSet;
 
 use watchword_admin_kit::application::signs_users_in;
-use watchword_admin_kit::{Caller, Handler, Result};
-use watchword_api::{self as api, ApplicationLink, MethodLimit, OwnApplication, PasskeyNeed};
+use watchword_admin_kit::user::method::parse_id;
+use watchword_admin_kit::{AdminError, Caller, Handler, Result};
+use watchword_api::{
+    self as api, ApplicationLink, MethodLimit, OwnApplication, PasskeyNeed, RemovalPreview,
+};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
 use watchword_core::Refusal;
-use watchword_core::client::{CONSOLE, Client, PORTAL, SecondFactor, WebProtocol};
+use watchword_core::client::{CONSOLE, Client, PORTAL, SecondFactor, WebClient, WebProtocol};
+use watchword_core::command::LoseDevice;
 use watchword_core::factor::Factor;
 use watchword_core::id::UserId;
 use watchword_core::login::access::front::{Front, Input};
+use watchword_core::login::access::outlook::Outlook;
+use watchword_core::login::access::password_source::Accounts;
 use watchword_core::login::access::usable_method::Obstacle;
-use watchword_core::login::access::{Origin, Situation};
+use watchword_core::login::access::{Denial, Origin, Situation, Waiver};
+use watchword_core::login::attempt::Asker;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;
@@ -74,26 +81,90 @@ impl Handler<api::ListOwnApplications> for SelfService {
     }
 }
 
-/// The web applications that `user` may open, with their sites.
-pub(super) fn web_applications(state: &State, user: &User) -> Vec<ApplicationLink> {
-    let open = state.clients().filter(|(_, client)| client.is_open_to(user));
-    let links = open.filter_map(|(_, client)| {
-        let address = match &client.web()?.protocol {
-            WebProtocol::Oidc(oidc) => oidc.redirect_uris.iter().find_map(|uri| site_of(uri)),
-            WebProtocol::Saml(saml) => saml.consumers.iter().find_map(|it| site_of(&it.url)),
-            WebProtocol::Proxy(proxy) => proxy.origins.iter().find_map(|site| site_of(site)),
-            WebProtocol::Entra(_) => None,
-        };
-        Some(ApplicationLink { name: shown_name(client), url: address? })
+#[compiled_here]
+impl Handler<api::PreviewOwnRemoval> for SelfService {
+    async fn handle(&self, caller: &Caller, op: api::PreviewOwnRemoval) -> Result<RemovalPreview> {
+        let state = caller.state().await?;
+        let user = session_holder(caller, &state)?.user;
+        let device = parse_id(&op.id)?;
+        if state.device(device).is_none_or(|device| device.user != Some(user)) {
+            return Err(AdminError::NotFound { what: "method", name: op.id });
+        }
+        let now = clock::now().max(state.time());
+        let without = state.foresee(now, LoseDevice { device }.into())?;
+        let mut applications = BTreeSet::new();
+        let built_in = [PORTAL, CONSOLE].into_iter().filter_map(|id| Some((id, state.client(id)?)));
+        for (id, client) in state.clients().chain(built_in) {
+            let is_theirs =
+                signs_users_in(&state, id) && (id != CONSOLE || !state.grants(user).is_empty());
+            let reach_in =
+                |state| reach(Situation::at(state, id, Some(user), Origin::signed(""), now));
+            if is_theirs && reach_in(&without) < reach_in(&state) {
+                applications.insert(shown_name(client));
+            }
+        }
+        Ok(RemovalPreview { applications: applications.into_iter().collect() })
+    }
+}
+
+/// How well a user can sign in to an application.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Reach {
+    Never,
+    /// Only with recovery codes or security questions.
+    Emergency,
+    Everyday,
+}
+
+/// What the portal may promise. A lockout, a bypass and a remembered sign-in soon end, so they do not count.
+fn reach(situation: Option<Situation>) -> Reach {
+    let Some(situation) = situation.filter(|it| !it.is_outsider()) else { return Reach::Never };
+    match situation.outlook(&Accounts::new()) {
+        Outlook::SecondFactor(_)
+        | Outlook::Denied(Denial::Account(_))
+        | Outlook::Waived(Waiver::Bypass(_) | Waiver::Remembered) => {
+            let of = |method: &Device| {
+                if method.is_everyday() { Reach::Everyday } else { Reach::Emergency }
+            };
+            situation.usable_methods().map(of).max().unwrap_or(Reach::Never)
+        }
+        Outlook::Waived(_) | Outlook::OldServer => Reach::Everyday,
+        Outlook::Denied(_) | Outlook::NoPassword(_) => Reach::Never,
+    }
+}
+
+/// The web applications that `user` can sign in to from the address `from`, with their launch URLs.
+pub(super) fn web_applications(
+    state: &State,
+    user: UserId,
+    from: &str,
+    now: Timestamp,
+) -> Vec<ApplicationLink> {
+    let links = state.clients().filter_map(|(id, client)| {
+        let url = launch_url(client.web()?)?;
+        let situation = Situation::at(state, id, Some(user), Origin::signed(from), now);
+        (reach(situation) == Reach::Everyday)
+            .then(|| ApplicationLink { name: shown_name(client), url })
     });
     BTreeSet::from_iter(links).into_iter().collect()
 }
 
-/// The home page of the site that has `address`. `None`: it is a pattern, or that of a program on the user's computer.
-fn site_of(address: &str) -> Option<String> {
-    let host = address.strip_prefix("https://")?.split(['/', '?', '#']).next()?;
-    let is_local = ["localhost", "127.", "[::1]"].iter().any(|local| host.starts_with(local));
-    (!is_local && !host.contains('*')).then(|| format!("https://{host}/"))
+/// Only forward auth names the application's own site. A callback may be on any host.
+fn launch_url(web: &WebClient) -> Option<String> {
+    if !web.launch_url.is_empty() {
+        return Some(web.launch_url.to_string());
+    }
+    let WebProtocol::Proxy(proxy) = &web.protocol else { return None };
+    proxy.origins.iter().find(|site| !site.contains('*')).map(|site| format!("{site}/"))
+}
+
+/// When a campaign ends `device` at applications. That may be in the past.
+pub(super) fn retirement(state: &State, user: &User, device: &Device) -> Option<Timestamp> {
+    let deadlines = state.campaigns().map(|(_, campaign)| campaign.deadline);
+    // An administrator's test is barred wherever an application is.
+    deadlines
+        .filter(|at| state.barring_campaign(Asker::AdminTest, user, device, *at).is_some())
+        .min()
 }
 
 /// The applications of user `id` that take passkeys, but not `device` at `now`.

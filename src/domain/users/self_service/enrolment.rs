@@ -191,6 +191,13 @@ fn new_method(
         "app" => {
             let (code, digest) = auth::new_activation(&caller.keys, &caller.draw()?)?;
             let url = invitation_url(state.settings(), &code, false);
+            let url = match state.user(holder.user).and_then(|user| user.profile.language) {
+                // The app learns its user's language from the nodes only after the activation.
+                Some(language) => {
+                    url.map(|url| url.replacen('#', &format!("?language={language}#"), 1))
+                }
+                None => url,
+            };
             let secrets = EnrolmentSecrets { code: Some(code), url, ..EnrolmentSecrets::default() };
             Ok((NewMethod::App(digest), secrets))
         }

@@ -4,8 +4,13 @@ use watchword_admin_kit::access::secret_text;
 use watchword_admin_kit::{Caller, Result};
 use watchword_api::{self as api, SignedIn};
 use watchword_auth::{ApiLogin, LoginStatus};
+use watchword_base::clock;
 use watchword_core::client::PORTAL;
-use watchword_core::id::AccessId;
+use watchword_core::id::{AccessId, UserId};
+use watchword_core::login::access::outlook::Outlook;
+use watchword_core::login::access::password_source::Accounts;
+use watchword_core::login::access::{Origin, Situation};
+use watchword_core::state::State;
 
 use super::open_session;
 use super::remembered_browser::sign_in_view;
@@ -38,6 +43,15 @@ pub(super) async fn sign_in_at_page(
                 .cluster
                 .look(|state| can_email_invitation(&caller.keys, state, ticket.user()));
         }
+        if let Some((progress, ticket)) = shown.progress.as_mut().zip(page.ticket) {
+            caller.cluster.look(|state| {
+                progress.language = language_of(state, ticket.user());
+                progress.has_no_usable_method = site.client == PORTAL
+                    && page.may_retry
+                    && page.ways.is_empty()
+                    && has_no_usable_method(state, ticket.user(), &login.remote);
+            });
+        }
         let login = ask_for_password(caller, shown, old_password)?;
         return Ok(SignedIn { login, secret: None, expires: None });
     };
@@ -49,10 +63,24 @@ pub(super) async fn sign_in_at_page(
             None => Ok(()),
         }
     };
-    let opening = open_session(caller, page_view(&page, shown, None), attempt, site, secret);
+    let mut shown = page_view(&page, shown, None);
+    shown.progress.get_or_insert_default().language =
+        caller.cluster.look(|state| language_of(state, state.attempts().get(attempt)?.user?));
+    let opening = open_session(caller, shown, attempt, site, secret);
     let (ended, signed_in) = tokio::join!(ending, opening);
     ended?;
     signed_in
+}
+
+fn language_of(state: &State, user: UserId) -> Option<String> {
+    Some(state.user(user)?.profile.language?.to_string())
+}
+
+/// Only the portal needs to know. The other sites lead such a user there.
+fn has_no_usable_method(state: &State, user: UserId, from: &str) -> bool {
+    let situation = Situation::at(state, PORTAL, Some(user), Origin::signed(from), clock::now());
+    let outlook = situation.map(|it| it.outlook(&Accounts::new()));
+    outlook.is_some_and(|it| matches!(it, Outlook::SecondFactor(_)) && !it.is_open())
 }
 
 /// The id and the secret of the session that `attempt` opens. Each copy of a form, and each tab that

@@ -2,11 +2,11 @@
 
 use askama::Template;
 use axum::Form;
-use axum::extract::Path;
+use axum::extract::{Path, Query};
 use serde::Deserialize;
 use watchword_api::{
     AccountEdit, AccountView, AttemptView, EditAccount, MethodKind, MethodName, MethodView, Offer,
-    PasskeyNeed, Removal, RemoveOwnMethod, RenameOwnMethod,
+    PasskeyNeed, PreviewOwnRemoval, Removal, RemoveOwnMethod, RenameOwnMethod,
 };
 use watchword_sign_in::{Page, PageResult, Translation, english, passkey_rule, render};
 
@@ -53,6 +53,11 @@ impl OwnMethod {
             all.push(Self { view: view.clone(), name, is_first, limits });
         }
         all
+    }
+
+    /// Recovery codes and security questions are only for emergencies.
+    fn is_everyday(&self) -> bool {
+        !matches!(self.view.kind, MethodKind::Codes | MethodKind::Questions)
     }
 
     /// Whether it may go missing together with a phone.
@@ -156,11 +161,58 @@ struct MethodPage {
     label: String,
 }
 
+/// Asks before a method is removed.
+#[derive(Template)]
+#[template(path = "portal/remove.html")]
+struct RemovePage {
+    page: Page,
+    method: OwnMethod,
+    is_lost: bool,
+    may_add: bool,
+    /// Whether the user has no other method for every day.
+    is_last: bool,
+    /// The applications that the user could no longer sign in to.
+    closed: Vec<String>,
+}
+
+impl RemovePage {
+    fn title(&self) -> String {
+        match self.is_lost {
+            true => self.page.say("Report this method as lost?"),
+            false => self.page.say("Remove this method?"),
+        }
+    }
+}
+
+/// What the user is about to do: `remove` or `lost`.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Intent {
+    confirm: String,
+}
+
 pub(crate) async fn choices(
     Path(id): Path<HexId>,
+    Query(intent): Query<Intent>,
     ConfirmedUser(person): ConfirmedUser,
 ) -> PageResult {
-    show(&id, person, None)
+    match intent.confirm.as_str() {
+        "remove" | "lost" => confirm_removal(&id, person, &intent).await,
+        _ => show(&id, person, None),
+    }
+}
+
+async fn confirm_removal(id: &HexId, person: PortalUser, intent: &Intent) -> PageResult {
+    let PortalUser { visitor, account, page } = person;
+    let is_lost = intent.confirm == "lost";
+    let mut methods = OwnMethod::all(&page, &account).into_iter();
+    let Some(method) = methods.find(|method| id.is(&method.view.id)) else {
+        return Ok(visitor.redirect(if is_lost { "?done=lost" } else { "?done=removed" }));
+    };
+    let preview = visitor.call(PreviewOwnRemoval { id: method.view.id.clone() }).await?;
+    let closed = preview.applications.iter().map(|name| shown_name(&page, name)).collect();
+    let is_last = method.is_everyday() && account.everyday() == 1;
+    render(&RemovePage { page, method, is_lost, may_add: account.may_add(), is_last, closed })
 }
 
 /// `typed` is a name that was refused.

@@ -18,6 +18,7 @@ mod password;
 mod preference;
 mod profile;
 mod recovery;
+mod setup_cookie;
 mod signed_in_user;
 mod step_up;
 mod try_method;

@@ -10,8 +10,8 @@ use axum::extract::Query;
 use serde::Deserialize;
 use watchword_api::{AccountView, LoginState, LoginView, PageStep, Reassurance, StepUp};
 use watchword_sign_in::{
-    ACCESS_PASS_REQUIRED, MessagePage, PASSKEY_REQUIRED, PageError, PageResult, PromptAnswer,
-    PromptQuery, STRONGER_METHOD_REQUIRED, english, render,
+    ACCESS_PASS_REQUIRED, MessagePage, NO_USABLE_METHOD, PASSKEY_REQUIRED, PageError, PageResult,
+    PromptAnswer, PromptQuery, STRONGER_METHOD_REQUIRED, english, render,
 };
 
 use crate::portal::signed_in_user::PortalUser;
@@ -68,6 +68,9 @@ pub(crate) async fn ask(person: PortalUser, Query(return_to): Query<ReturnTo>) -
     }
     if account.needs_access_pass {
         return render(&MessagePage::new(page, title, ACCESS_PASS_REQUIRED));
+    }
+    if account.step_up_ways.is_empty() {
+        return render(&MessagePage::new(page, title, NO_USABLE_METHOD));
     }
     if return_to.passkey {
         let message = MessagePage::new(page, title, PASSKEY_REQUIRED);

@@ -3,6 +3,7 @@
 use askama::Template;
 use axum::Form;
 use axum::extract::{Path, Query};
+use axum::http::HeaderMap;
 use serde::Deserialize;
 use watchword_api::{
     AnswerEnrolment, EnrolmentAnswer, EnrolmentStep, EnrolmentView, LoginCause, LoginView, Offer,
@@ -15,6 +16,7 @@ use watchword_sign_in::{
 
 use crate::portal::add_method;
 use crate::portal::hex_id::HexId;
+use crate::portal::setup_cookie::SetupCookie;
 use crate::portal::signed_in_user::{AccountExt, PortalUser};
 
 /// A code to scan with the phone.
@@ -87,37 +89,34 @@ fn why_unreached(code: ReasonCode) -> Option<&'static str> {
 pub(crate) async fn next(
     Path(id): Path<HexId>,
     person: PortalUser,
+    headers: HeaderMap,
     Query(step): Query<PromptQuery>,
 ) -> PageResult {
     let query = Wait { wait: step.wait_seconds() };
     let enrolment = person.visitor.call(ShowEnrolment { id: id.into(), query }).await?;
     if !step.wait {
-        return next_page(person, enrolment, &PromptAnswer::default()).await;
+        let setup = SetupCookie::read(&headers, &enrolment);
+        return next_page(person, enrolment, &PromptAnswer::default(), setup).await;
     }
     let shown = enrolment.login.as_ref().and_then(PromptQuery::shown_of);
     let asks = shown.as_deref().unwrap_or(enrolment.next.as_str());
     Ok(step.after_waiting(&person.visitor, Some(asks), &address(&enrolment)))
 }
 
-/// An answer, with the secrets that its page has shown. The nodes tell them once and this host
-/// keeps nothing, but somebody who was too quick needs to see them again.
+/// An answer, with the login that has asked for it.
 #[derive(Deserialize)]
 pub(crate) struct TrialForm {
     #[serde(flatten)]
     answer: PromptAnswer,
     login: Option<String>,
-    code: Option<String>,
-    url: Option<String>,
-    key: Option<String>,
-    uri: Option<String>,
 }
 
 pub(crate) async fn answer(
     Path(id): Path<HexId>,
     person: PortalUser,
-    Form(tried): Form<TrialForm>,
+    headers: HeaderMap,
+    Form(TrialForm { answer, login }): Form<TrialForm>,
 ) -> PageResult {
-    let TrialForm { answer, login, code, url, key, uri } = tried;
     let body = match (answer.chosen_way(), answer.typed(), answer.passkey()) {
         // A login without an answer asks for a new text.
         (Some(_), ..) => EnrolmentAnswer { login, ..EnrolmentAnswer::default() },
@@ -125,27 +124,33 @@ pub(crate) async fn answer(
         (None, answer, passkey) => EnrolmentAnswer { login, answer, passkey },
     };
     let enrolment = person.visitor.call(AnswerEnrolment { id: id.into(), body }).await?;
-    let page = match enrolment.next {
-        EnrolmentStep::Connect => {
-            person.page.with_error(english("Your phone is not connected yet."))
-        }
-        EnrolmentStep::Type | EnrolmentStep::Try | EnrolmentStep::Done => person.page,
-    };
-    let (person, enrolment) =
-        (PortalUser { page, ..person }, EnrolmentView { code, url, key, uri, ..enrolment });
+    if has_setup_page(&enrolment) {
+        let typed = answer.typed().unwrap_or_default();
+        let mut setup = SetupCookie::read(&headers, &enrolment).with_typed(&typed);
+        setup.is_used = enrolment.cause == Some(LoginCause::Used);
+        return setup.keep(&person.visitor, person.visitor.redirect(&address(&enrolment)));
+    }
     match enrolment.cause {
-        Some(_) => next_page(person, enrolment, &answer).await,
+        Some(_) => next_page(person, enrolment, &answer, SetupCookie::default()).await,
         None => go_on(person, enrolment).await,
     }
 }
 
-/// Answers a form. After a text, a call or a push, the page has an address of its own, so that a
-/// reload sends no second one.
+/// Answers a form. The next page has an address of its own, so that Back works, and a reload sends no
+/// second text, call or push.
 pub(crate) async fn go_on(person: PortalUser, enrolment: EnrolmentView) -> PageResult {
-    match &enrolment.login {
-        Some(login) if login.passkey.is_none() => Ok(person.visitor.redirect(&address(&enrolment))),
-        _ => next_page(person, enrolment, &PromptAnswer::default()).await,
+    let own_page = person.visitor.redirect(&address(&enrolment));
+    if has_setup_page(&enrolment) {
+        return SetupCookie::new(&enrolment).keep(&person.visitor, own_page);
     }
+    match &enrolment.login {
+        Some(login) if login.passkey.is_none() => Ok(own_page),
+        _ => next_page(person, enrolment, &PromptAnswer::default(), SetupCookie::default()).await,
+    }
+}
+
+fn has_setup_page(enrolment: &EnrolmentView) -> bool {
+    matches!(enrolment.next, EnrolmentStep::Connect | EnrolmentStep::Type)
 }
 
 /// Shows what comes next, after this `answer`.
@@ -153,19 +158,29 @@ async fn next_page(
     PortalUser { visitor, page, .. }: PortalUser,
     enrolment: EnrolmentView,
     answer: &PromptAnswer,
+    setup: SetupCookie,
 ) -> PageResult {
+    let typed = setup.typed.clone();
+    let is_used = setup.is_used;
+    let enrolment = setup.complete(enrolment);
     match (enrolment.next, &enrolment.login) {
         (EnrolmentStep::Done, _) => {
             let account = visitor.call(ShowAccount {}).await?;
-            if account.methods.last().is_some_and(|new| !new.limits.is_empty()) {
-                return Ok(visitor.redirect("?done=limited"));
-            }
+            let is_limited = account.methods.last().is_some_and(|new| !new.limits.is_empty());
             // Somebody with one method needs codes for the day when it is gone.
             let needs_codes = account.everyday() == 1 && account.lacks().contains(&Offer::Codes);
-            Ok(visitor.redirect(if needs_codes { "codes?done=added" } else { "?done=added" }))
+            let next = match (is_limited, needs_codes) {
+                (true, _) => "?done=limited",
+                (false, true) => "codes?done=added",
+                (false, false) => "?done=added",
+            };
+            Ok(SetupCookie::forget(&visitor, visitor.redirect(next), &enrolment.id))
         }
         (EnrolmentStep::Connect, _) => render(&ConnectPage {
-            page,
+            page: match typed {
+                Some(_) => page.with_error(english("Your phone is not connected yet.")),
+                None => page,
+            },
             is_on_phone: visitor.is_on_phone(),
             picture: enrolment.url.as_deref().and_then(Qr::of),
             enrolment,
@@ -180,17 +195,13 @@ async fn next_page(
                     "That code is not right. Try the next one. If that fails too, check that your phone sets its time automatically, or take your token to your help desk.",
                 ),
             };
-            let page = match enrolment.cause {
-                Some(cause @ LoginCause::Used) => {
-                    page.with_error(Setback { cause, way: "" }.text())
-                }
-                _ if enrolment.failed => page.with_error(wrong),
-                _ => page,
-            };
+            let why =
+                if is_used { Setback { cause: LoginCause::Used, way: "" }.text() } else { wrong };
+            let page = if is_used || enrolment.failed { page.with_error(why) } else { page };
             render(&PasscodePage {
                 page,
                 is_on_phone: visitor.is_on_phone(),
-                typed: answer.typed().unwrap_or_default(),
+                typed: typed.unwrap_or_default(),
                 picture: enrolment.uri.as_deref().and_then(Qr::of),
                 enrolment,
             })

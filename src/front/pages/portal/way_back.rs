@@ -17,12 +17,17 @@ use crate::portal::profile::Portal;
 #[serde(default)]
 pub(crate) struct Origin {
     back: String,
+    /// Whether the person has come to add a method.
+    add: bool,
 }
 
-/// Keeps the address, and leads to the first page.
-pub(crate) async fn arrive(visitor: Visitor, Query(Origin { back }): Query<Origin>) -> PageResult {
+/// Keeps the address, and leads to the first page or to the choice of a method.
+pub(crate) async fn arrive(
+    visitor: Visitor,
+    Query(Origin { back, add }): Query<Origin>,
+) -> PageResult {
     let back = checked(&visitor, back).await?;
-    Ok(visitor.set_way_back(visitor.redirect(""), back.as_deref()))
+    Ok(visitor.set_way_back(visitor.redirect(if add { "add" } else { "" }), back.as_deref()))
 }
 
 /// What the sign-in to a web application or the console says about somebody who lacks a method.

@@ -112,6 +112,10 @@ async function follow(first, signal) {
 async function refresh(key) {
   // The first release has no such route.
   const fresh = await keys.refresh(key).catch((error) => (error.code === 'not_found' ? key : Promise.reject(error))) ?? key;
+  if (fresh.language !== key.language && fresh.language !== language()) {
+    // The user has chosen another language in the portal, and the page is translated once.
+    location.reload();
+  }
   if (key.isOnTrial && !fresh.isOnTrial) {
     tell(say('This phone is set up.'));
   }

@@ -48,13 +48,13 @@ export async function resume() {
 }
 
 async function finish([name, { typed, pair, label = say('Phone') }]) {
-  const { device, username, issuer, on_trial: isOnTrial } = await nodes.activate(typed, label, pair.publicKey).catch(async (error) => {
+  const { device, username, issuer, language: chosen, on_trial: isOnTrial } = await nodes.activate(typed, label, pair.publicKey).catch(async (error) => {
     if (FINAL.includes(error.code)) {
       await inStore((_, store) => store.delete(name));
     }
     throw error;
   });
-  const made = { device, username, issuer, isOnTrial, key: pair.privateKey, code: typed, added: Date.now(), endpoint: null };
+  const made = { device, username, issuer, language: chosen, isOnTrial, key: pair.privateKey, code: typed, added: Date.now(), endpoint: null };
   await inStore((records, store) => {
     if (!find(records, made).length) {
       store.put(made, records.has('account') ? `account:${device}` : 'account');
@@ -91,8 +91,8 @@ export function forget(key) {
 
 /** Asks whose the key is by now, and whether it counts. A node that is behind cannot put it on trial again. */
 export async function refresh(key) {
-  const { username, on_trial: isOnTrial } = await nodes.account(key);
-  return update(key, (stored) => ({ username, isOnTrial: stored.isOnTrial && isOnTrial }));
+  const { username, language: chosen, on_trial: isOnTrial } = await nodes.account(key);
+  return update(key, (stored) => ({ username, language: chosen ?? stored.language, isOnTrial: stored.isOnTrial && isOnTrial }));
 }
 
 /** Makes the key of the passcodes, and hands it over: see src/auth/out_of_band/app_token.rs. Each try has the same key. */

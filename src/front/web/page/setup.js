@@ -29,6 +29,7 @@ export function showSetup(held, known) {
 export function offerSetup(changed) {
   const close = () => {
     [isWanted, code.value, element('mistake').textContent] = [false, '', ''];
+    element('invitation').hidden = true;
     history.replaceState(null, '', location.pathname);
     return changed();
   };
@@ -36,6 +37,7 @@ export function offerSetup(changed) {
     event.preventDefault();
     once(form, async () => {
       const typed = keys.codeIn(code.value);
+      element('invitation').hidden = true;
       element('mistake').textContent = typed ? '' : say('Enter your activation code.');
       if (typed && await activate(typed)) {
         await close();
@@ -67,9 +69,10 @@ async function activate(typed) {
     return true;
   } catch (error) {
     tell('');
+    Object.assign(element('invitation'), { hash: typed, hidden: error.code !== 'password_needed' });
     element('mistake').textContent = nodes.explain(error, {
       not_found: say('This code is incorrect, has expired or was already used. Check it, or get a new one in the portal.'),
-      password_needed: say('This code now works only in the portal. Sign in there with your password, and enter the code.'),
+      password_needed: say('This is an invitation for the portal. Continue there first, and then set up this phone.'),
       invalid: say('Choose a shorter name for this phone.'),
     });
     return false;

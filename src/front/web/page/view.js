@@ -78,8 +78,9 @@ export function ignoreDoubleTaps() {
   }, { capture: true });
 }
 
-/** Says in the browser's language what stands in the page. */
+/** Says in the user's language what stands in the page. */
 export async function translate() {
+  await recallLanguage();
   if (language() !== 'en') {
     await import(`./words/${language()}.js`);
   }

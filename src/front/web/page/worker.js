@@ -36,7 +36,7 @@ self.addEventListener('notificationclick', (event) => {
 
 // The browser has another address for pushes; the app tells the nodes when it is opened.
 self.addEventListener('pushsubscriptionchange', (event) => {
-  event.waitUntil(tell('stopped', say('Notifications have stopped'), say('Open the app to turn them on again.')));
+  event.waitUntil(recallLanguage().then(() => tell('stopped', say('Notifications have stopped'), say('Open the app to turn them on again.'))));
 });
 
 async function install() {
@@ -78,6 +78,7 @@ async function load(request) {
 
 async function announce(isTest) {
   try {
+    await recallLanguage();
     await (isTest
       ? tell('test', say('Notifications are working'), say('Sign-in requests will appear like this.'))
       : tell('login', say('Sign-in request'), say('Tap to approve or decline.')));

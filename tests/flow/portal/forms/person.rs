@@ -225,7 +225,8 @@ impl Person {
                 "$texted" => self.texts().into_iter().rfind(|text| is_passcode(text))?,
                 "$last" => control(&form, name)?.get("value"),
                 "$totp" => {
-                    let key = control(&form, "key")?.get("value");
+                    let copy = form.all("button").into_iter().find(|it| it.has("data-copy"))?;
+                    let key = copy.get("data-copy");
                     let key = BASE32_NOPAD.decode(key.as_bytes()).expect("a key");
                     Generator::new(&key, Algorithm::Sha1, 6).passcode(clock::now().0 / 30_000)
                 }

@@ -3,8 +3,8 @@
 use watchword_api::{CampaignGoal, CampaignSpec};
 
 use super::*;
-use crate::harness::{flow, minutes};
-use crate::people::campaign::{add, retirement};
+use crate::harness::{Outcome as _, flow, flow_at_both_levels, minutes};
+use crate::people::campaign::{add, enrolment, retirement};
 
 #[test]
 fn the_prompt_can_be_skipped_for_the_day_until_the_deadline() {
@@ -35,5 +35,80 @@ fn the_prompt_can_be_skipped_for_the_day_until_the_deadline() {
         late.type_password("jo", PASSWORD).await;
         late.assert_says("Set it up now");
         assert!(!late.page.text().contains("Not now"));
+    });
+}
+
+const SET_UP: &str = "Set it up now";
+const MAY_ADD: &str = "Choose a method";
+
+/// Jo's tab at the prompt, after the password and a passcode.
+async fn at_prompt(at: &Scene) -> (User, WebTab) {
+    let jo = at.user("jo").with_password(PASSWORD).with_hotp().in_groups(&["sales"]).await;
+    let wiki = Application::add(at, "wiki", |_| {}).await;
+    add(at, retirement(at, "sales").await).await;
+    let mut tab = at.web_tab();
+    wiki.sign_in(&mut tab, ("jo", &jo), 0).await;
+    (jo, tab)
+}
+
+#[test]
+fn set_up_continues_the_sign_in_and_its_second_factor_ages_as_usual() {
+    flow_at_both_levels(async |at| {
+        let (jo, mut tab) = at_prompt(&at).await;
+        at.pass(minutes(3)).await;
+        tab.press(SET_UP, &[]).await;
+        if !at.is_upgraded() {
+            tab.type_passcode(&jo, 1).await;
+            return tab.assert_says(MAY_ADD);
+        }
+        tab.assert_says(MAY_ADD);
+        at.pass(minutes(3)).await;
+        reload(&mut tab).await;
+        tab.assert_says("we need to verify your identity");
+    });
+}
+
+#[test]
+fn set_up_asks_again_after_a_pause() {
+    flow(async |at| {
+        let (_, mut tab) = at_prompt(&at).await;
+        at.pass(minutes(6)).await;
+        tab.press(SET_UP, &[]).await;
+        tab.assert_says(ASKS_PASSWORD);
+    });
+}
+
+#[test]
+fn set_up_opens_no_portal_whose_policy_refuses_the_sign_in() {
+    let policies: [fn(&mut PolicyChange); 2] = [
+        |it| it.second_factor = text("passkey"),
+        |it| it.denied_networks = texts(&["0.0.0.0/0", "::/0"]),
+    ];
+    for policy in policies {
+        flow(async move |at| {
+            let (_, mut tab) = at_prompt(&at).await;
+            at.edit_client("portal", policy).await.done();
+            tab.press(SET_UP, &[]).await;
+            tab.assert_says(ASKS_PASSWORD);
+        });
+    }
+}
+
+#[test]
+fn set_up_after_a_password_alone_asks_only_for_what_is_missing() {
+    flow(async |at| {
+        let canteen = Application::canteen(&at).await;
+        at.user("new").with_password(PASSWORD).in_groups(&["hires"]).await;
+        at.user("jo").with_password(PASSWORD).with_hotp().in_groups(&["sales"]).await;
+        add(&at, enrolment(&at, "hires", 1).await).await;
+        add(&at, retirement(&at, "sales").await).await;
+        for (name, question) in [("new", "invitation"), ("jo", "Enter your code")] {
+            let mut tab = at.web_tab();
+            tab.open(&canteen.link()).await;
+            tab.type_password(name, PASSWORD).await;
+            tab.press(SET_UP, &[]).await;
+            tab.assert_says(question);
+            assert!(!tab.page.text().contains(ASKS_PASSWORD), "{name}");
+        }
     });
 }

@@ -10,7 +10,7 @@ use crate::harness::{flow, flow_of_three, minutes};
 
 const SET_UP: &str = "Set it up now";
 
-async fn passcode(at: &Scene, key: &[u8]) -> String {
+pub(super) async fn passcode(at: &Scene, key: &[u8]) -> String {
     let now = at.run(async move |_| clock::now()).await;
     Generator::new(key, Algorithm::Sha1, 6).passcode(totp::step(now, 30))
 }
@@ -19,9 +19,7 @@ async fn passcode(at: &Scene, key: &[u8]) -> String {
 pub(super) async fn add_authenticator(at: &Scene, tab: &mut WebTab) -> Vec<u8> {
     tab.assert_says("Choose a method");
     tab.press("Continue", &[("kind", "authenticator")]).await;
-    let key = tab.page.all("input").into_iter().find(|input| input.get("name") == "key");
-    let key = key.unwrap_or_else(|| panic!("no key: {}", tab.page.text())).get("value");
-    let key = BASE32_NOPAD.decode(key.as_bytes()).expect("base32");
+    let key = shown_key(tab);
     tab.press("Verify", &[("answer", &passcode(at, &key).await)]).await;
     tab.assert_says("Recovery codes");
     follow(tab, "Not now").await;
@@ -31,7 +29,13 @@ pub(super) async fn add_authenticator(at: &Scene, tab: &mut WebTab) -> Vec<u8> {
     key
 }
 
-async fn follow(tab: &mut WebTab, label: &str) {
+pub(super) fn shown_key(tab: &WebTab) -> Vec<u8> {
+    let copy = tab.page.all("button").into_iter().find(|button| button.has("data-copy"));
+    let key = copy.unwrap_or_else(|| panic!("no key: {}", tab.page.text())).get("data-copy");
+    BASE32_NOPAD.decode(key.as_bytes()).expect("base32")
+}
+
+pub(super) async fn follow(tab: &mut WebTab, label: &str) {
     let link = tab.page.all("a").into_iter().find(|link| link.text() == label);
     let to = link.unwrap_or_else(|| panic!("no {label}: {}", tab.page.text())).get("href");
     tab.open(&to).await;

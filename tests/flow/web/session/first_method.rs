@@ -7,7 +7,7 @@ use watchword_auth::AppError;
 use watchword_base::sender::Sender;
 use watchword_core::command::EnableFeature;
 
-use super::enrolment::add_authenticator;
+use super::enrolment::{add_authenticator, follow, passcode, shown_key};
 use super::*;
 use crate::harness::{
     ORIGIN, Outcome as _, flow, flow_at_both_levels, flow_of_three, flow_of_three_at_level, minutes,
@@ -265,5 +265,67 @@ fn user_with_a_temporary_password_requests_an_invitation_and_then_changes_it() {
         let chosen = "battery staple";
         tab.press("Change password", &[("password", chosen), ("again", chosen)]).await;
         tab.assert_says(MAY_ENROL);
+    });
+}
+
+#[test]
+fn first_enrolment_may_take_most_of_an_hour_and_its_page_survives_back() {
+    for (choosing, installing) in [(50, 5), (5, 50)] {
+        flow(async move |at| {
+            newcomer(&at, "jo").await;
+            let code = invite(&at, "jo", 86_400, false).await;
+            let mut tab = at_portal(&at, "jo").await;
+            tab.type_answer(&code).await;
+            at.pass(minutes(choosing)).await;
+            tab.press("Continue", &[("kind", "authenticator")]).await;
+            let key = shown_key(&tab);
+            at.pass(minutes(installing)).await;
+            tab.press("Verify", &[("answer", "000000")]).await;
+            // Back loads the address again, without a form.
+            reload(&mut tab).await;
+            tab.assert_says("That code is not right");
+            assert_eq!(shown_key(&tab), key);
+            assert!(!tab.address.contains('?'), "{}", tab.address);
+            tab.press("Verify", &[("answer", &passcode(&at, &key).await)]).await;
+            tab.assert_says("Your new sign-in method is ready to use.");
+            assert_eq!(tab.cookie("watchword-setup"), None);
+        });
+    }
+}
+
+#[test]
+fn expired_first_enrolment_starts_again_with_the_same_invitation() {
+    flow(async |at| {
+        newcomer(&at, "jo").await;
+        let code = invite(&at, "jo", 86_400, false).await;
+        let mut tab = at_portal(&at, "jo").await;
+        tab.type_answer(&code).await;
+        tab.press("Continue", &[("kind", "authenticator")]).await;
+        at.pass(minutes(61)).await;
+        tab.press("Verify", &[("answer", "000000")]).await;
+        tab.assert_says("Sign in again.");
+        tab.type_password("jo", PASSWORD).await;
+        tab.type_answer(&code).await;
+        tab.assert_says(MAY_ENROL);
+    });
+}
+
+#[test]
+fn guest_gets_from_the_app_and_from_each_sign_in_page_to_her_password() {
+    flow(async |at| {
+        let wiki = Application::add(&at, "wiki", |_| {}).await;
+        at.user("gia").await;
+        let body =
+            InvitationSpec { seconds: 600, mail: false, replaces: None, choose_password: true };
+        let code = at.perform(api::InviteUser { user: "gia".to_owned(), body }).await.done().code;
+        assert!(matches!(activate_app(&at, &code).await, Err(AppError::PasswordNeeded)));
+        for start in [PORTAL_PAGE.to_owned(), wiki.link()] {
+            let mut tab = at.web_tab();
+            tab.open(&start).await;
+            tab.type_password("gia", &code).await;
+            follow(&mut tab, "No password yet? Use your invitation").await;
+            tab.press("Continue", &[("code", &code)]).await;
+            tab.assert_says("Choose a password");
+        }
     });
 }

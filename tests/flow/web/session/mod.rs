@@ -3,11 +3,13 @@
 mod campaign;
 mod enrolment;
 mod first_method;
+mod language;
 mod lost_phone;
 mod one_session;
 mod one_user;
 mod pages;
 mod passkey_policy;
+mod promises;
 mod step_up;
 
 use axum::body::Body;
@@ -109,6 +111,15 @@ fn address_of(name: &str) -> String {
 
 async fn with_token(at: &Scene, name: &str) -> User {
     at.user(name).with_password(PASSWORD).with_hotp().await
+}
+
+/// The portal, after the password and the passcode at this counter.
+async fn in_portal(at: &Scene, (name, user): (&str, &User), counter: u64) -> WebTab {
+    let mut tab = at.web_tab();
+    tab.open(watchword_api::PORTAL_PAGE).await;
+    tab.type_password(name, PASSWORD).await;
+    tab.type_passcode(user, counter).await;
+    tab
 }
 
 async fn reload(tab: &mut WebTab) {

@@ -43,6 +43,10 @@ pub(crate) struct Entry {
     pub(super) host: Option<String>,
     /// Which connection profile to enter, if these addresses contain one.
     pub(super) profile: Option<String>,
+    /// Where users open a web application: a fixed address, or one that begins with `{origin}`.
+    pub(super) launch_url: Option<String>,
+    /// Which launch URL to enter, if only the administrator knows it.
+    pub(super) launch_url_hint: Option<String>,
     /// The settings of a web application. Its addresses have placeholders, are fixed, or are left to the
     /// administrator.
     pub(super) protocol: Option<ClientProtocol>,

@@ -54,6 +54,10 @@ impl Handler<api::ListCatalogue> for Applications {
                 profile_hint: entry.profile.clone(),
                 sets_urls: entry.sets_urls(),
                 sets_claims: entry.protocol.is_some(),
+                launch_url_hint: entry
+                    .launch_url_hint
+                    .clone()
+                    .filter(|_| state.rules().has_launch_urls),
             }
         };
         Ok(Entry::all()?.iter().map(view).collect())
@@ -74,6 +78,9 @@ impl Handler<api::AddFromCatalogue> for Applications {
         if spec.policy.shared_policy.as_ref().is_some_and(|name| !name.is_empty()) {
             // The shared policy has these rules.
             defaults.take_rules();
+        }
+        if state.rules().has_launch_urls {
+            defaults.launch_url = web::launch_url(entry, &spec);
         }
         let mut policy = with_defaults(&spec.policy, &defaults)?;
         if spec.policy.timeout_ms.is_none() && !state.carriers(Medium::Call).is_empty() {

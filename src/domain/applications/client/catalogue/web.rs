@@ -28,6 +28,14 @@ pub(super) fn protocol(entry: &Entry, spec: &CatalogueSpec) -> Result<ClientProt
     }
 }
 
+/// The launch URL that the entry knows. An invalid host is left to [`protocol`], which says what is wrong.
+pub(super) fn launch_url(entry: &Entry, spec: &CatalogueSpec) -> Option<String> {
+    let preset = entry.launch_url.as_deref()?;
+    let Some(path) = preset.strip_prefix("{origin}") else { return Some(preset.to_owned()) };
+    let (origin, _) = origins(spec.host.as_deref()?).ok()?;
+    Some(origin + path)
+}
+
 /// What `spec` says, and the entry's settings for the rest.
 fn from_spec(entry: &Entry, spec: &CatalogueSpec) -> Result<ClientProtocol> {
     let given = spec.protocol.as_ref().filter(|given| given.kind() == entry.kind);

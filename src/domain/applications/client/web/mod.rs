@@ -12,6 +12,7 @@ pub(crate) mod setup;
 
 use std::sync::Arc;
 
+use url::Url;
 use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{
     ClientProtocol, ClientView, ENTRA_SECOND_FACTOR_SECONDS, PolicyChange, WHOLE_SESSION_SECONDS,
@@ -86,13 +87,28 @@ pub(super) fn with_changed_policy(
         ClientFields::Web(web) => Ok(ClientFields::Web(WebClient {
             groups: changed_list(&change.groups, &web.groups, |group| Ok(group.into()))?,
             second_factor_ms: change.second_factor_seconds.map_or(web.second_factor_ms, limit),
+            launch_url: changed_address(&change.launch_url, &web.launch_url, launch_url)?,
             ..web
         })),
         _ if change.second_factor_seconds.and_then(limit).is_some() => {
             invalid("the MFA reauthentication interval applies only to web applications")
         }
+        _ if change.launch_url.as_ref().is_some_and(|url| !url.is_empty()) => {
+            Err(AdminError::field("launch_url", "a launch URL applies only to web applications"))
+        }
         other => Ok(other),
     }
+}
+
+fn launch_url(typed: &str) -> Result<Arc<str>> {
+    let url = Url::parse(typed).ok().filter(|url| {
+        matches!(url.scheme(), "https" | "http")
+            && url.username().is_empty()
+            && url.password().is_none()
+    });
+    let reason =
+        "enter a launch URL such as https://wiki.example.org/, without a username or password";
+    Ok(url.ok_or_else(|| AdminError::field("launch_url", reason))?.as_str().into())
 }
 
 /// The items that were `typed`, each once and without empty ones. `old` if there is no such list.
@@ -136,7 +152,9 @@ fn texts(list: &[impl ToString]) -> Vec<String> {
 
 pub(super) fn view(state: &State, web: &WebClient, shown: ClientView) -> ClientView {
     let second_factor_seconds = web.second_factor_ms.map(|ms| ms / 1000);
-    let shown = ClientView { groups: texts(&web.groups), second_factor_seconds, ..shown };
+    let launch_url = (!web.launch_url.is_empty()).then(|| web.launch_url.to_string());
+    let shown =
+        ClientView { groups: texts(&web.groups), second_factor_seconds, launch_url, ..shown };
     match &web.protocol {
         WebProtocol::Oidc(client) => oidc::view(state, web, client, shown),
         WebProtocol::Entra(client) => entra::view(client, shown),

@@ -87,6 +87,7 @@ async fn add_entry(cx: &ConsoleRequest, entry: &CatalogueEntry) -> PageResult {
         let (sent, (protocol, allowed)) = (cx.form(), typed?);
         let first_factor = sent.given("first_factor").map(Into::into);
         let shared_policy = sent.text(rules::SHARED_POLICY);
+        let launch_url = sent.text("launch_url");
         let body = CatalogueSpec {
             name: sent.get("name").to_owned(),
             addresses: sent.list("addresses"),
@@ -94,7 +95,7 @@ async fn add_entry(cx: &ConsoleRequest, entry: &CatalogueEntry) -> PageResult {
             host: sent.text("host"),
             profile: sent.text("profile"),
             protocol,
-            policy: PolicyChange { first_factor, shared_policy, ..allowed },
+            policy: PolicyChange { first_factor, shared_policy, launch_url, ..allowed },
         };
         let added = cx.call(AddFromCatalogue { entry: entry.id.clone(), body }).await?;
         if added.secret.is_none() {
@@ -153,5 +154,6 @@ fn fields(entry: &CatalogueEntry, access: Vec<Field>) -> Vec<Field> {
     // These fields hold the general defaults, which would replace those of the entry.
     let rare = if entry.sets_claims { Vec::new() } else { rare };
     let rare = Field::folded(kind.rare_heading(), rare);
-    asked.chain(usual).chain(access).chain(password).chain(rare).collect()
+    let link = entry.launch_url_hint.as_deref().map(web::launch_url_field);
+    asked.chain(usual).chain(link).chain(access).chain(password).chain(rare).collect()
 }

@@ -110,8 +110,9 @@ fn fields(
         kind.policy.rare_fields(client).into_iter().partition(|field| field.name() == "timeout");
     let later = kind.policy.later_fields(client).into_iter().filter(|_| !is_built_in(client));
     let is_shared = client.shared_policy.is_some();
+    let link = web::launch_url_field_of(kind, client);
     let sections = [
-        Field::section("Application", [seen].into_iter().chain(usual).chain(timeout)),
+        Field::section("Application", [seen].into_iter().chain(link).chain(usual).chain(timeout)),
         Field::section("User access", access),
         Field::section("Password verification", kind.policy.password_fields(client, directories)),
         Field::section("Second factor", choices_of(kind, client).factor_fields(client)),

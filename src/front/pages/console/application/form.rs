@@ -8,7 +8,7 @@ use watchword_sign_in::PageResult;
 use crate::console::application::kind::{ADDABLE, Kind, KindFields};
 use crate::console::application::risk::Risks;
 use crate::console::application::{
-    allowed_groups, expiry, page_of, passkey_rule, policy, recipe, rules,
+    allowed_groups, expiry, page_of, passkey_rule, policy, recipe, rules, web,
 };
 use crate::console::component::{Card, Changes, Field, Form, Mistake, View, capital};
 use crate::console::shared::request::ConsoleRequest;
@@ -73,8 +73,9 @@ fn fields(
     let name = Field::text("name", "Name").required();
     let seen = Field::text("application", "Display name")
         .hint("Optional. Shown to users in the Watchword app and in SMS messages.");
+    let link = web::launch_url_field_of(kind, &policy);
     let sections = [
-        Field::section("Application", [name].into_iter().chain(usual).chain([seen])),
+        Field::section("Application", [name].into_iter().chain(usual).chain([seen]).chain(link)),
         Field::section("User access", access),
         Field::section("Password verification", kind.policy.password_fields(&policy, directories)),
         Field::section("Second factor", kind.policy.factor_fields(&policy)),

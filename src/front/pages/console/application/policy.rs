@@ -420,6 +420,7 @@ pub(super) fn read(changes: &Changes<'_>) -> Result<PolicyChange, Mistake> {
         address_attribute: changes.text("address_attribute").filter(|name| !name.is_empty()),
         eap: changes.read("eap", FormData::ticked),
         second_factor_seconds: web::read_age(changes)?,
+        launch_url: changes.text("launch_url"),
         ..allowed_groups::read(changes)?
     })
 }
@@ -542,6 +543,7 @@ pub(super) fn describe(client: &ClientView, choices: PolicyChoices) -> Facts {
         ("Shared policy", client.shared_policy.clone().unwrap_or_default()),
     ];
     let last = [
+        ("Launch URL", client.launch_url.clone().unwrap_or_default()),
         ("MFA prompt frequency", if_web(web::age_in_words(client))),
         ("Number matching", matching.to_owned()),
         ("Legacy MFA server", old_server.unwrap_or_default()),

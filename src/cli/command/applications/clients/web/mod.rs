@@ -45,6 +45,9 @@ pub(super) struct WebArgs {
     /// sign-in [default: session]
     #[arg(long, value_name = "TIME|session", value_parser = parse_age)]
     second_factor_age: Option<u64>,
+    /// Where users open the application; the portal lists it with this link. An empty value clears it
+    #[arg(long, value_name = "URL")]
+    launch_url: Option<String>,
     #[command(flatten)]
     browsers: BrowserArgs,
 }
@@ -52,8 +55,12 @@ pub(super) struct WebArgs {
 impl WebArgs {
     /// The `other` changes with these.
     pub(super) fn with(self, other: PolicyChange) -> PolicyChange {
-        let (groups, second_factor_seconds) = (self.groups, self.second_factor_age);
-        self.browsers.with(PolicyChange { groups, second_factor_seconds, ..other })
+        self.browsers.with(PolicyChange {
+            groups: self.groups,
+            second_factor_seconds: self.second_factor_age,
+            launch_url: self.launch_url,
+            ..other
+        })
     }
 }
 
@@ -108,7 +115,8 @@ pub(super) fn rows(client: &ClientView) -> Vec<Row> {
         Some(0) => "current sign-in only".to_owned(),
         Some(seconds) => time(seconds),
     };
-    let mut rows = vec![("MFA lifetime", age)];
+    let launch_url = client.launch_url.clone().unwrap_or_else(|| "none".to_owned());
+    let mut rows = vec![("launch URL", launch_url), ("MFA lifetime", age)];
     rows.extend(client.oidc.iter().flat_map(|it| oidc::rows(it, &client.old_secret_until)));
     rows.extend(client.entra.iter().flat_map(entra::rows));
     rows.extend(client.saml.iter().flat_map(saml::rows));

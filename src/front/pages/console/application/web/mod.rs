@@ -10,11 +10,24 @@ pub(super) mod signing_key;
 
 use watchword_api::{ClientView, WHOLE_SESSION_SECONDS};
 
+use crate::console::application::kind::Kind;
 use crate::console::component::{Changes, Field, Mistake, duration};
 use crate::console::shared::form_data::FormData;
 
 /// What the form offers as the age of a second factor, until somebody chooses another.
 const USUAL_AGE_MINUTES: u64 = 60;
+
+/// The field for the link in the portal. `example` says what to enter.
+pub(super) fn launch_url_field(example: &str) -> Field {
+    Field::text("launch_url", "Launch URL")
+        .hint(format!("Optional. {example} The portal lists the application with this link."))
+}
+
+/// The same field for any application of this kind, if it has one.
+pub(super) fn launch_url_field_of(kind: &Kind, now: &ClientView) -> Option<Field> {
+    let url = now.launch_url.as_deref().unwrap_or_default();
+    kind.policy.is_web.then(|| launch_url_field("The page where users start.").value(url))
+}
 
 /// The fields that say how long a second factor counts which somebody has shown in this browser.
 pub(super) fn age_fields(now: &ClientView) -> [Field; 2] {
