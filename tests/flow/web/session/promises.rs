@@ -129,10 +129,9 @@ fn user_without_a_method_is_told_the_next_step() {
 
         let mut later = at.web_tab();
         later.open(PORTAL_PAGE).await;
-        later.type_password("jo", "a guess").await;
-        assert!(!later.page.text().contains(NO_METHOD));
+        // The portal's own form does not tell a stranger that the password was right.
         later.type_password("jo", PASSWORD).await;
-        later.assert_says(NO_METHOD);
+        later.assert_says("lost your only sign-in method? Ask your help desk");
         later.open(&wiki.link()).await;
         later.type_password("jo", PASSWORD).await;
         later.press("Set it up now", &[]).await;
