@@ -5,7 +5,7 @@
 
 use watchword_core::State;
 use watchword_core::fingerprint::SecretFingerprint;
-use watchword_core::sealed::Sealed;
+use watchword_core::sealed::{KeyId, Sealed};
 use zeroize::Zeroizing;
 
 use super::sealing::{KEY_BYTES, SealingKey};
@@ -34,6 +34,27 @@ impl FingerprintKey {
     ) -> Result<SecretFingerprint, KeyError> {
         let digest = self.sealing.digest(purpose, parts).ok_or(KeyError::Seal)?;
         digest.first_chunk().copied().map(SecretFingerprint).ok_or(KeyError::Seal)
+    }
+
+    /// The id in what it seals.
+    pub fn id(&self) -> KeyId {
+        self.sealing.id()
+    }
+
+    /// Seals what a node keeps in a file of its own. No rotation reaches such a file.
+    ///
+    /// # Errors
+    /// When no random bytes can be drawn.
+    pub fn seal(&self, owner: Owner, secret: &[u8]) -> Result<Sealed, KeyError> {
+        self.sealing.seal(owner, secret)
+    }
+
+    /// Opens what it has sealed for `owner`.
+    ///
+    /// # Errors
+    /// [`KeyError::DoesNotOpen`].
+    pub fn open(&self, owner: Owner, sealed: &[u8]) -> Result<Zeroizing<Vec<u8>>, KeyError> {
+        self.sealing.open(owner, sealed)
     }
 
     /// Seals it under the next data key.

@@ -109,6 +109,13 @@ impl Draft {
         progress.audit_records.truncate(earlier.audit_records);
     }
 
+    /// Keeps only the state, to save memory. Such a draft must not be committed.
+    pub fn forget_changes(&self) {
+        let mut progress = self.progress();
+        progress.changes.clear();
+        progress.audit_records.clear();
+    }
+
     /// What the audit log would say of the changes since `earlier`.
     pub fn events_since(&self, earlier: &Savepoint) -> Vec<Event> {
         let mut events = Vec::new();

@@ -8,8 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::operation::operations;
 use crate::state_word::state_words;
+use crate::system::outbox::with_unit;
 use crate::wire::{Created, Json};
-use crate::{NoFields, UserFilter};
+use crate::{MethodType, NoFields, SendingForecast, UserFilter, listed};
 
 /// Longest file of an import, in bytes.
 pub const IMPORT_BYTES_MAX: usize = 32 * 1024 * 1024;
@@ -28,7 +29,7 @@ operations! {
         answer: Created<JobView>,
     }
 
-    /// Prepare one action for many users. Its rows then show whom it would skip.
+    /// Prepare one action for many users. Its rows then show what it would do, and whom it would skip.
     PrepareBulkAction: POST "/jobs/actions" {
         audience: Needs(HelpUsers),
         influence: Nobody,
@@ -68,7 +69,7 @@ operations! {
         answer: Json<JobView>,
     }
 
-    /// Undo a job. What somebody has changed since then stays.
+    /// Undo a job, or resume an undo that has stopped. What somebody has changed since then stays.
     UndoJob: POST "/jobs/{id}/undo" {
         audience: Needs(HelpUsers),
         influence: NamedUsers,
@@ -132,7 +133,7 @@ pub struct BulkOptions {
     /// The application for `exempt` or `unexempt`.
     pub application: Option<String>,
     /// For `remove-methods`: only methods of this kind.
-    pub method: Option<crate::MethodType>,
+    pub method: Option<MethodType>,
     /// For `remove-methods`: only methods that were not used for more than this many days.
     pub unused_days: Option<u16>,
     /// For `remove-methods`: only methods that one of the user's campaigns replaces or retires.
@@ -183,6 +184,10 @@ pub struct JobView {
     pub action: Option<BulkAction>,
     /// The group to join or leave.
     pub group: Option<String>,
+    /// The options of the action.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub details: JobDetails,
     /// Who has prepared it.
     pub by: String,
     /// When it was prepared.
@@ -195,7 +200,7 @@ pub struct JobView {
     pub can_undo: bool,
     /// Why it has stopped, unless somebody has stopped it.
     pub problem: Option<String>,
-    /// Remarks about the file of an import.
+    /// Remarks about the file of an import, or about the groups that its undo removes.
     pub notes: Vec<String>,
     /// How many unchanged rows of a preview repeat an earlier disabling, removal from a group or end date. Starting
     /// the job confirms these, so that no undo reverses them.
@@ -208,8 +213,52 @@ pub struct JobView {
     pub done: u64,
     /// Its rows by their outcomes.
     pub counts: JobCounts,
+    /// What its rows take away, in total.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub losses: JobLosses,
+    /// The messages that its preview has counted. Absent if it sends none.
+    #[serde(default)]
+    pub sending: Option<SendingForecast>,
     /// Some of its rows: those with a problem first, then those that change a user.
     pub rows: Vec<JobRow>,
+}
+
+/// The options of an action, as it applies them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct JobDetails {
+    /// The application of an exemption.
+    pub application: Option<String>,
+    /// The last day, or `never`.
+    pub until: Option<String>,
+    /// The reason, or the text of a note.
+    pub reason: Option<String>,
+    /// Which methods it removes, in words.
+    pub methods: Option<String>,
+}
+
+/// What the rows of a job take away.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct JobLosses {
+    /// Methods that are removed.
+    pub methods: u64,
+    /// Users who lose their last method.
+    pub last_methods: u64,
+    /// Invitations that are revoked. No undo restores them.
+    pub revoked_invitations: u64,
+    /// Invitations that get a new code, so that the earlier link stops working.
+    pub replaced_invitations: u64,
+}
+
+/// What one user loses.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct UserLosses {
+    /// The methods that are removed.
+    pub methods: Vec<MethodType>,
+    /// Whether that leaves no method.
+    pub is_last_method: bool,
+    /// `revoked`, `replaced`, or in an undo `not-restored`.
+    pub invitation: Option<InvitationLoss>,
 }
 
 /// How many rows have each outcome.
@@ -240,6 +289,10 @@ pub struct JobRow {
     pub reason: Option<String>,
     /// What an import stores. It never has a secret.
     pub fields: Vec<JobField>,
+    /// What the user loses.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub losses: UserLosses,
 }
 
 /// A value that an import stores.
@@ -256,9 +309,9 @@ pub struct JobField {
 state_words! {
     /// Something that can be done for many users.
     BulkAction {
-        /// Mails an invitation to those who have none.
+        /// Queues an invitation email for those who have no invitation.
         Invite = "invite",
-        /// Mails a new invitation. The earlier one ends only if the mail goes out.
+        /// Queues an invitation email. An earlier link keeps working if its code can be repeated.
         InviteAgain = "invite-again",
         /// Withdraws the invitation.
         EndInvitation = "end-invitation",
@@ -310,7 +363,7 @@ state_words! {
 
     /// How far a job is.
     JobState {
-        /// The node checks the rows of an import.
+        /// The node tries its rows for the preview.
         Preparing = "preparing",
         /// It waits to be started.
         Ready = "ready",
@@ -336,6 +389,100 @@ state_words! {
         Unchanged = "unchanged",
         /// It is not done yet.
         Waiting = "waiting",
+    }
+
+    /// What a job does to a pending invitation.
+    InvitationLoss {
+        /// It ends.
+        Revoked = "revoked",
+        /// It gets a new code.
+        Replaced = "replaced",
+        /// The job has revoked it, and its undo leaves it so.
+        NotRestored = "not-restored",
+    }
+}
+
+impl JobView {
+    /// Its options, each with a label.
+    pub fn labelled_details(&self) -> Vec<(&'static str, String)> {
+        let JobDetails { application, until, reason, methods } = self.details.clone();
+        let reason_label = if self.action == Some(BulkAction::Note) { "Note" } else { "Reason" };
+        let all = [
+            ("Application", application),
+            ("Methods", methods),
+            ("End date", until),
+            (reason_label, reason),
+        ];
+        all.into_iter().filter_map(|(label, value)| Some((label, value?))).collect()
+    }
+
+    /// What its users lose, as sentences.
+    pub fn warnings(&self) -> Vec<String> {
+        let JobLosses { methods, last_methods, revoked_invitations, replaced_invitations } =
+            self.losses;
+        let mut warnings = Vec::new();
+        let mut say = |count, noun, what: &str| {
+            let verb = match (self.state, count) {
+                (_, 0) => return,
+                (JobState::Ready, _) => "will be",
+                (_, 1) => "was",
+                _ => "were",
+            };
+            warnings.push(format!("{} {verb} {what}.", with_unit(count, noun)));
+        };
+        say(methods, "method", "removed");
+        say(last_methods, "user", "left without a method");
+        say(revoked_invitations, "invitation", "revoked. Undo does not restore invitations");
+        say(replaced_invitations, "invitation", "replaced, so earlier links stop working");
+        warnings
+    }
+
+    /// What the user of `row` loses, as phrases.
+    pub fn losses_of(&self, row: &JobRow) -> Vec<String> {
+        let UserLosses { methods, is_last_method, invitation } = &row.losses;
+        let verb = |preview, result| if self.state == JobState::Ready { preview } else { result };
+        let mut phrases = Vec::new();
+        if !methods.is_empty() {
+            let methods = listed(methods.iter().map(|it| it.label().to_owned()), "and");
+            phrases.push(format!("{} {methods}", verb("removes", "removed")));
+        }
+        if *is_last_method {
+            phrases.push(format!("{} no method", verb("leaves", "left")));
+        }
+        phrases.extend(invitation.map(|loss| match loss {
+            InvitationLoss::Revoked => {
+                format!("{} the invitation, which undo cannot restore", verb("revokes", "revoked"))
+            }
+            InvitationLoss::Replaced => {
+                format!("{} the earlier invitation link", verb("replaces", "replaced"))
+            }
+            InvitationLoss::NotRestored => {
+                "the invitation is still revoked; send a new one".to_owned()
+            }
+        }));
+        phrases
+    }
+}
+
+impl JobLosses {
+    /// Counts what one user loses.
+    pub fn count(&mut self, user: &UserLosses) {
+        self.methods += user.methods.len() as u64;
+        self.last_methods += u64::from(user.is_last_method);
+        match user.invitation {
+            Some(InvitationLoss::Replaced) => self.replaced_invitations += 1,
+            Some(InvitationLoss::Revoked | InvitationLoss::NotRestored) => {
+                self.revoked_invitations += 1;
+            }
+            None => {}
+        }
+    }
+}
+
+impl UserLosses {
+    /// Whether the user loses a way to sign in or to enrol that nothing else makes up for.
+    pub fn is_severe(&self) -> bool {
+        self.is_last_method || self.invitation.is_some()
     }
 }
 
@@ -402,7 +549,7 @@ impl JobState {
 impl JobOutcome {
     /// All of them, in the order in which rows are shown.
     pub const ALL: [Self; 5] =
-        [Self::Refused, Self::Changed, Self::Added, Self::Unchanged, Self::Waiting];
+        [Self::Refused, Self::Changed, Self::Added, Self::Waiting, Self::Unchanged];
 }
 
 impl JobCounts {

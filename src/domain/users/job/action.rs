@@ -3,6 +3,7 @@
 //! Each proposes the command of the action for one user, whatever the user has already. It is left out only
 //! if it would end something that is not there.
 
+use std::fmt;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -103,6 +104,21 @@ impl Removal {
             .filter(|(id, device)| covers(*id, device))
             .map(|(id, _)| id)
             .collect()
+    }
+}
+
+impl fmt::Display for Removal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.method.map_or("any method", MethodType::label))?;
+        if let Some(days) = self.unused_days {
+            let unit = if days == 1 { "day" } else { "days" };
+            write!(f, ", if unused for more than {days} {unit}")?;
+        }
+        if self.outdated {
+            f.write_str(", if a campaign replaces or retires it")?;
+        }
+        let last = if self.including_last { "including" } else { "except" };
+        write!(f, ", {last} a user's last method")
     }
 }
 

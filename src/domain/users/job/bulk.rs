@@ -2,6 +2,7 @@
 //! whom it would skip.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::mail::check_can_mail;
@@ -9,8 +10,8 @@ use watchword_admin_kit::search::inventory::Activity;
 use watchword_admin_kit::user::end_date::{end_date_text, parse_end_date};
 use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
-    self as api, BulkAction, BulkOptions, BulkSpec, JobOutcome, JobState, JobView, PAGE_MAX,
-    UserFilter,
+    self as api, BulkAction, BulkOptions, BulkSpec, JobDetails, JobOutcome, JobState, JobView,
+    PAGE_MAX, UserFilter,
 };
 use watchword_base::{clock, compiled_here};
 use watchword_core::State;
@@ -19,15 +20,17 @@ use watchword_core::time::Timestamp;
 use watchword_core::user::User;
 
 use super::action::{Action, Removal};
-use super::requester::Requester;
+use super::holdings::Holdings;
+use super::rehearsal::Rehearsal;
 use super::step::{Step, UserStep};
-use super::store::{Item, Work};
+use super::store::{Item, SharedJob, Work};
+use super::wait_for_rest;
 use crate::user::import_row::is_about_row;
 use crate::user::profile_edit::ProfileEdit;
 use crate::{Jobs, Search};
 
-/// Rows that are tried before the job starts. The request waits for that.
-const PREVIEWED_MAX: usize = 10_000;
+/// How long the request waits for the preview. A longer one goes on in the background.
+const PREVIEW_WAIT: Duration = Duration::from_secs(20);
 
 /// What an action does to each user.
 enum Recipe {
@@ -79,19 +82,14 @@ impl Handler<api::PrepareBulkAction> for Jobs {
                 return Err(AdminError::field("users", reason));
             }
         }
-        let worker = Requester::of(&caller.context.actor)?.acting(caller, &caller.context.from);
-        self.preview_items(&worker, state.clone(), &mut items).await?;
         let job = self.add_job(caller, &state, work).await?;
-        let mut job = job.lock();
-        if items.len() > PREVIEWED_MAX {
-            job.notes.push(
-                "only the first 10,000 users were checked; others may be skipped, too".to_owned(),
-            );
-        }
-        job.total = items.iter().filter(|item| !item.steps.is_empty()).count();
-        job.items = items;
-        job.rest(JobState::Ready, None);
-        Ok(job.view(None))
+        job.lock().details = recipe.details(&state);
+        job.lock().total = items.len();
+        let preview = self.clone().preview_items(caller.clone(), state, job.clone(), items);
+        self.in_background(&job, JobState::Cancelled, preview);
+        wait_for_rest(&job, PREVIEW_WAIT).await;
+        let view = job.lock().view(None);
+        Ok(view)
     }
 }
 
@@ -112,35 +110,58 @@ async fn all_found(caller: &Caller, filter: UserFilter) -> Result<Vec<(UserId, S
 }
 
 impl Jobs {
-    /// Tries the rows on a `copy` of the state, and takes the steps from those that would change nothing.
     async fn preview_items(
-        &self,
-        worker: &Caller,
-        mut copy: State,
-        items: &mut [Item],
-    ) -> Result<()> {
-        for (place, item) in
-            items.iter_mut().enumerate().filter(|(_, it)| it.row.outcome == JobOutcome::Waiting)
-        {
-            let mut has_effect = place >= PREVIEWED_MAX && !item.steps.is_empty();
-            for step in item.steps.iter().filter(|_| place < PREVIEWED_MAX) {
-                match self.rehearse_steps(worker, &mut copy, std::slice::from_ref(step)).await {
-                    Ok(has_changed) => has_effect |= has_changed,
-                    Err(error) if is_about_row(&error) => item.row.reason = Some(error.to_string()),
-                    Err(error) => return Err(error),
-                }
+        self,
+        caller: Caller,
+        state: State,
+        job: SharedJob,
+        items: Vec<Item>,
+    ) -> Result<JobState> {
+        let mut rehearsal = Rehearsal::new(&caller, state, &job)?;
+        for mut item in items {
+            if let Some(user) = item.user {
+                self.preview_item(&mut rehearsal, user, &mut item).await?;
             }
-            if !has_effect {
-                item.steps.clear();
-                item.row.outcome = if item.row.reason.is_some() {
-                    JobOutcome::Refused
-                } else {
-                    JobOutcome::Unchanged
-                };
+            job.lock().items.push(item);
+            if job.lock().is_stopping {
+                return Ok(JobState::Cancelled);
             }
             // Nothing here waits, and logins need this thread, too.
-            tokio::task::consume_budget().await;
+            tokio::task::yield_now().await;
         }
+        let sending = rehearsal.sending();
+        let mut job = job.lock();
+        job.total = job.count(JobOutcome::Waiting);
+        job.sending = sending;
+        Ok(JobState::Ready)
+    }
+
+    /// Tries a row, and takes its steps if they would do nothing.
+    async fn preview_item(
+        &self,
+        rehearsal: &mut Rehearsal,
+        user: UserId,
+        item: &mut Item,
+    ) -> Result<()> {
+        let held = Holdings::of(&rehearsal.state(), user);
+        let mut plans = Vec::new();
+        let mut reasons = Vec::new();
+        for step in &item.steps {
+            match self.rehearse_step(rehearsal, step).await {
+                Ok(plan) => plans.extend(plan),
+                Err(error) if is_about_row(&error) => reasons.push(error.to_string()),
+                Err(error) => return Err(error),
+            }
+        }
+        if plans.is_empty() {
+            item.steps.clear();
+        }
+        if plans.iter().all(|plan| plan.only_confirms) {
+            item.row.outcome =
+                if reasons.is_empty() { JobOutcome::Unchanged } else { JobOutcome::Refused };
+        }
+        item.row.reason = (!reasons.is_empty()).then(|| reasons.join("; "));
+        item.row.losses = held.lost_in(&rehearsal.state());
         Ok(())
     }
 }
@@ -217,6 +238,36 @@ impl Recipe {
                 return Ok(Self::Remove(removal(options)?, Activity::of(state)));
             }
         }))
+    }
+
+    /// Its options as it applies them, which includes their defaults.
+    fn details(&self, state: &State) -> JobDetails {
+        let mut details = JobDetails::default();
+        let name = |client| state.client(client).map(|it| it.name.to_string());
+        match self {
+            Self::EndDate(date) => details.until = Some(date.clone()),
+            Self::Remove(rule, _) => details.methods = Some(rule.to_string()),
+            Self::Same(UserStep::Act(Action::Block { reason, until })) => {
+                details.reason = Some(reason.clone());
+                details.until = Some(end_date_text(state, *until));
+            }
+            Self::Same(UserStep::Act(Action::Exempt { client, reason, until })) => {
+                details.application = name(*client);
+                details.reason = Some(reason.clone());
+                details.until = Some(end_date_text(state, *until));
+            }
+            Self::Same(UserStep::Act(Action::Unexempt { client, .. })) => {
+                details.application = name(*client);
+            }
+            Self::Same(UserStep::Act(
+                Action::Unblock { reason, .. }
+                | Action::Bypass { reason }
+                | Action::AddNote(reason)
+                | Action::Hold(reason),
+            )) if !reason.is_empty() => details.reason = Some(reason.clone()),
+            Self::Same(_) => {}
+        }
+        details
     }
 
     fn steps(&self, state: &State, id: UserId, user: &User) -> Vec<Step> {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use watchword_api::{JobOutcome, JobRow};
+use watchword_api::JobOutcome;
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_core::State;
@@ -16,17 +16,18 @@ const ERASED: &str = "the user was erased";
 const UNREADABLE: &str = "the row is invalid; the details were removed when a user was erased";
 
 impl Jobs {
-    /// Follows the erasures, also while nobody asks for jobs. Never returns.
+    /// Follows the erasures and the keys, also while nobody asks for jobs. Never returns.
     #[compiled_here]
     pub async fn follow_erasures(&self) {
         loop {
             tokio::time::sleep(LOOK).await;
+            self.store.restore().await;
             for job in self.store.all() {
                 job.lock().forget_erased(&self.replica.cluster.state());
-                if let Err(error) = self.store.save_after_erasure(&job).await {
+                if let Err(error) = self.store.save_if_outdated(&job).await {
                     tracing::warn!(
                         error = chain(&error),
-                        "cannot erase a user from the file of a job; will retry"
+                        "cannot update the file of a job; will retry"
                     );
                 }
             }
@@ -78,13 +79,10 @@ impl Item {
     }
 
     fn erase(&mut self) {
-        let row = JobRow {
-            line: self.row.line,
-            username: String::new(),
-            outcome: if self.steps.is_empty() { self.row.outcome } else { JobOutcome::Refused },
-            reason: Some(ERASED.to_owned()),
-            fields: Vec::new(),
-        };
-        *self = Self { row, user: None, steps: Vec::new(), undo: Vec::new() };
+        let outcome = if self.steps.is_empty() { self.row.outcome } else { JobOutcome::Refused };
+        let mut erased = Self::refused(String::new(), ERASED.to_owned());
+        erased.row.line = self.row.line;
+        erased.row.outcome = outcome;
+        *self = erased;
     }
 }

@@ -2,21 +2,27 @@
 //!
 //! A file is a list of sealed lines: the job, then its rows. A later line about a row replaces an earlier
 //! one. A row is appended before its change is proposed, so no change is made whose undoing is unknown.
+//!
+//! The fingerprint key seals the lines, because it outlives every data key. A cluster that has none yet uses
+//! the data key, as release 1.1 does.
 
 use std::fs::{DirBuilder, File};
 use std::io::{self, Write};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, UNIX_EPOCH};
 
 use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
-use watchword_admin_kit::{AdminError, Result};
+use watchword_admin_kit::{AdminError, Replica, Result};
+use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_cluster::off_thread;
-use watchword_keys::{Keyring, Owner, replace_private};
+use watchword_core::sealed::KeyId;
+use watchword_keys::{FingerprintKey, KeyError, Owner, replace_private};
 
-use super::store::{Item, SavedJob};
+use super::store::{Item, STARTED_KEPT, SavedJob};
 
 const ROWS_PER_LINE: usize = 1_000;
 
@@ -24,9 +30,17 @@ const ROWS_PER_LINE: usize = 1_000;
 #[derive(Clone)]
 pub(super) struct JobFiles {
     folder: Arc<Path>,
-    keys: Arc<Keyring>,
+    replica: Replica,
     /// Rows are appended side by side.
     writing: Arc<Mutex<()>>,
+}
+
+/// What some files have.
+#[derive(Default)]
+pub(super) struct Loaded {
+    pub(super) jobs: Vec<(SavedJob, Vec<Item>)>,
+    /// Their key may still come, because a node that has just started is behind.
+    pub(super) unopened: Vec<PathBuf>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -37,12 +51,18 @@ enum Line {
 }
 
 impl JobFiles {
-    pub(super) fn new(data_dir: &Path, keys: Arc<Keyring>) -> Self {
-        Self { folder: data_dir.join("jobs").into(), keys, writing: Arc::default() }
+    pub(super) fn new(data_dir: &Path, replica: Replica) -> Self {
+        Self { folder: data_dir.join("jobs").into(), replica, writing: Arc::default() }
     }
 
-    /// Replaces the file of a job.
-    pub(super) async fn save(&self, job: SavedJob, items: Vec<Item>) -> Result<()> {
+    /// The id of the key that seals now.
+    pub(super) fn key_id(&self) -> Result<KeyId> {
+        Ok(self.lasting_key()?.map_or_else(|| self.replica.keys.current().id(), |key| key.id()))
+    }
+
+    /// Replaces the file of a job. Returns [`Self::key_id`] from before that.
+    pub(super) async fn save(&self, job: SavedJob, items: Vec<Item>) -> Result<KeyId> {
+        let key = self.key_id()?;
         self.write(move |files| {
             let path = files.path(&job.id);
             let mut text = files.sealed(&Line::Job(Box::new(job)))?;
@@ -53,7 +73,8 @@ impl JobFiles {
             DirBuilder::new().recursive(true).mode(0o700).create(&files.folder)?;
             replace_private(&path, text.as_bytes()).map_err(io::Error::other)
         })
-        .await
+        .await?;
+        Ok(key)
     }
 
     /// Appends the row at `place`. It is not synced: that would take longer than the change itself, and only
@@ -72,28 +93,34 @@ impl JobFiles {
         tokio::spawn(off_thread(move || remove(&path)));
     }
 
-    /// All jobs in the folder. A file that cannot be read is removed: its data key may have been retired.
-    pub(super) async fn load(&self) -> io::Result<Vec<(SavedJob, Vec<Item>)>> {
+    /// The jobs in these `paths`, or in the whole folder. A file is removed only if it is damaged, or if
+    /// it is so old that its job has expired.
+    pub(super) async fn load(&self, paths: Option<Vec<PathBuf>>) -> io::Result<Loaded> {
         let files = self.clone();
         off_thread(move || {
-            let entries = match std::fs::read_dir(&files.folder) {
-                Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-                entries => entries?,
-            };
-            let mut jobs = Vec::new();
-            for entry in entries {
-                let path = entry?.path();
+            let mut loaded = Loaded::default();
+            for path in paths.map_or_else(|| files.all_paths(), Ok)? {
                 match files.read(&path) {
-                    Ok(job) => jobs.push(job),
+                    Ok(job) => loaded.jobs.push(job),
+                    Err(error) if may_open_later(&error) && !has_expired(&path) => {
+                        loaded.unopened.push(path);
+                    }
                     Err(error) => {
                         tracing::warn!(error = chain(&error), file = %path.display(), "cannot restore a job");
                         remove(&path);
                     }
                 }
             }
-            Ok(jobs)
+            Ok(loaded)
         })
         .await?
+    }
+
+    fn all_paths(&self) -> io::Result<Vec<PathBuf>> {
+        match std::fs::read_dir(&self.folder) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+            entries => entries?.map(|entry| Ok(entry?.path())).collect(),
+        }
     }
 
     fn read(&self, path: &Path) -> io::Result<(SavedJob, Vec<Item>)> {
@@ -128,22 +155,43 @@ impl JobFiles {
         written.await.flatten().map_err(AdminError::JobFile)
     }
 
+    fn lasting_key(&self) -> Result<Option<FingerprintKey>, KeyError> {
+        self.replica.cluster.look(|state| self.replica.keys.fingerprint_key(state))
+    }
+
     fn sealed(&self, line: &Line) -> io::Result<String> {
-        let sealed =
-            self.keys.seal(Owner::Job, &serde_json::to_vec(line)?).map_err(io::Error::other)?;
-        Ok(BASE64.encode(sealed.as_bytes()) + "\n")
+        let text = serde_json::to_vec(line)?;
+        let sealed = match self.lasting_key().map_err(io::Error::other)? {
+            Some(key) => key.seal(Owner::Job, &text),
+            None => self.replica.keys.seal(Owner::Job, &text),
+        };
+        Ok(BASE64.encode(sealed.map_err(io::Error::other)?.as_bytes()) + "\n")
     }
 
     fn opened(&self, line: &str) -> io::Result<Line> {
         let sealed = BASE64.decode(line.as_bytes()).map_err(io::Error::other)?;
-        Ok(serde_json::from_slice(
-            &self.keys.open_bytes(Owner::Job, &sealed).map_err(io::Error::other)?,
-        )?)
+        let text = self
+            .replica
+            .keys
+            .open_bytes(Owner::Job, &sealed)
+            .or_else(|error| self.lasting_key()?.ok_or(error)?.open(Owner::Job, &sealed));
+        Ok(serde_json::from_slice(&text.map_err(io::Error::other)?)?)
     }
 
     fn path(&self, id: &str) -> PathBuf {
         self.folder.join(id)
     }
+}
+
+fn may_open_later(error: &io::Error) -> bool {
+    let is_disk_error = error.raw_os_error().is_some() && error.kind() != io::ErrorKind::NotFound;
+    is_disk_error || error.get_ref().is_some_and(|cause| cause.is::<KeyError>())
+}
+
+fn has_expired(path: &Path) -> bool {
+    let written = std::fs::metadata(path).and_then(|file| file.modified());
+    let now = UNIX_EPOCH + Duration::from_millis(clock::now().0);
+    written.is_ok_and(|written| written + STARTED_KEPT <= now)
 }
 
 fn remove(path: &Path) {

@@ -18,15 +18,15 @@ use watchword_core::user::{User, UserEntry};
 use watchword_import::{ATTRIBUTE_PREFIX, Reading, RowError, read_rows};
 
 use super::confirmation::{Confirmations, file_digest};
-use super::requester::Requester;
+use super::rehearsal::Rehearsal;
 use super::step::{Step, UserStep, left};
 use super::store::{Item, SharedJob, Work};
-use super::wait_briefly;
+use super::{SHORT_JOB, wait_for_rest};
 use crate::Jobs;
 use crate::user::check_password_length;
 use crate::user::device::{holds, new_phone};
 use crate::user::import_diff::{RowDifferences, groups_of};
-use crate::user::import_row::{is_about_row, rehearse, row_addition, user_of_row};
+use crate::user::import_row::{is_about_row, row_addition, user_of_row};
 use crate::user::profile_edit::AttributeEdit;
 
 /// Rows of one file. Each is kept in memory.
@@ -51,9 +51,9 @@ struct Line {
     has_state: bool,
 }
 
-/// What the rows so far would have done.
-struct Rehearsal {
-    state: State,
+/// What the preview knows from the rows so far.
+struct Preview {
+    rehearsal: Rehearsal,
     columns: Vec<String>,
     /// The first line about each user.
     lines: BTreeMap<UserId, u64>,
@@ -74,25 +74,25 @@ impl Handler<api::PrepareImport> for Jobs {
         let table = watchword_cluster::off_thread(move || read(&op.body)).await;
         let Table { columns, lines, notes, digest } =
             table.map_err(|_| AdminError::UnexpectedResult)??;
-        let worker = Requester::of(&caller.context.actor)?.acting(caller, &caller.context.from);
-        let worker = worker.with_context(worker.context.importing(overwrite));
         let job = self.add_job(caller, &state, work).await?;
         {
             let mut job = job.lock();
             (job.total, job.notes) = (lines.len(), notes);
             job.file = Some(digest);
         }
-        let rehearsal = Rehearsal {
-            confirmations: Confirmations::new(&state, digest, &columns),
-            state,
-            columns,
-            lines: BTreeMap::new(),
-            new_names: BTreeSet::new(),
-            is_update_only,
-        };
-        let preview = self.clone().preview_file(worker, job.clone(), rehearsal, lines);
-        self.in_background(&job, JobState::Cancelled, preview);
-        wait_briefly(&job).await;
+        let (jobs, caller, shared) = (self.clone(), caller.clone(), job.clone());
+        self.in_background(&job, JobState::Cancelled, async move {
+            let preview = Preview {
+                confirmations: Confirmations::new(&state, digest, &columns),
+                rehearsal: Rehearsal::new(&caller, state, &shared)?,
+                columns,
+                lines: BTreeMap::new(),
+                new_names: BTreeSet::new(),
+                is_update_only,
+            };
+            jobs.preview_file(&shared, preview, lines).await
+        });
+        wait_for_rest(&job, SHORT_JOB).await;
         let view = job.lock().view(None);
         Ok(view)
     }
@@ -151,17 +151,16 @@ fn read(file: &ImportFile) -> Result<Table> {
 
 impl Jobs {
     async fn preview_file(
-        self,
-        worker: Caller,
-        job: SharedJob,
-        mut rehearsal: Rehearsal,
+        &self,
+        job: &SharedJob,
+        mut preview: Preview,
         lines: Vec<Line>,
     ) -> Result<JobState> {
         for Line { number, row, has_state } in lines {
             let items = match row {
                 Ok(row) => {
                     let name = row.user.username.clone();
-                    match self.preview_row(&worker, &mut rehearsal, number, row, has_state).await {
+                    match self.preview_row(&mut preview, number, row, has_state).await {
                         Err(error) if is_about_row(&error) => {
                             vec![Item::refused(name, error.to_string())]
                         }
@@ -181,26 +180,26 @@ impl Jobs {
             // Nothing here waits, and logins need this thread, too.
             tokio::task::yield_now().await;
         }
+        job.lock().sending = preview.rehearsal.sending();
         Ok(JobState::Ready)
     }
 
     /// A row that applies only in part has a second item, which says what is skipped.
     async fn preview_row(
         &self,
-        worker: &Caller,
-        rehearsal: &mut Rehearsal,
+        preview: &mut Preview,
         line: u64,
         mut row: Box<ImportRow>,
         has_state: bool,
     ) -> Result<Vec<Item>> {
         let name = FullName::canonical(&row.user.username)?;
-        let Some(id) = user_of_row(&rehearsal.state, &row.user.username)? else {
-            if rehearsal.is_update_only {
+        let state = &preview.rehearsal.state();
+        let Some(id) = user_of_row(state, &row.user.username)? else {
+            if preview.is_update_only {
                 return Err(left("no user has this name, and this import only updates users"));
             }
-            return Ok(vec![preview_addition(worker, rehearsal, (line, &name), row).await?]);
+            return Ok(vec![preview_addition(preview, (line, &name), row).await?]);
         };
-        let state = &rehearsal.state.clone();
         if state.find_user(&row.user.username).ok().flatten() != Some(id) {
             let all = state.called_alike(&name).join(" and ");
             return Err(left(&format!(
@@ -209,29 +208,29 @@ impl Jobs {
         }
         row.user.disabled &= has_state;
         let user = (id, state.user(id).ok_or(AdminError::UnexpectedResult)?);
-        let mut found = RowDifferences::of(state, user, &row, &rehearsal.columns);
+        let mut found = RowDifferences::of(state, user, &row, &preview.columns);
         let mut skipped = Vec::new();
-        if worker.context.origin == ChangeOrigin::Import {
+        if preview.rehearsal.worker.context.origin == ChangeOrigin::Import {
             skipped.extend(found.keep_restrictions(state, user)?.iter().map(ToString::to_string));
         }
         let ending = found.ending();
         let mut item = preview_update(state, user, &row, found)?;
-        let first = *rehearsal.lines.entry(id).or_insert(line);
+        let first = *preview.lines.entry(id).or_insert(line);
         if first != line && !item.steps.is_empty() {
             return Err(left(&format!("duplicate of line {first} (user {})", item.row.username)));
         }
-        if let Some(reason) = self.rehearse_item(worker, rehearsal, &item).await? {
+        if let Some(reason) = self.rehearse_item(preview, &item).await? {
             skipped.push(reason);
             // A mistake in another cell must not leave a leaver's access.
             item = preview_update(state, user, &row, ending)?;
-            if self.rehearse_item(worker, rehearsal, &item).await?.is_some() {
+            if self.rehearse_item(preview, &item).await?.is_some() {
                 item = Item::new(item.row.username, JobOutcome::Unchanged, Vec::new());
             }
         }
-        for edit in rehearsal.confirmations.of_row(state, user, &row) {
+        for edit in preview.confirmations.of_row(state, user, &row) {
             item.steps.push(Step::Change(id, UserStep::Edit(Box::new(edit))));
         }
-        item.row.reason = ignored_cells(worker, state, user.1, &row, has_state)?;
+        item.row.reason = ignored_cells(&preview.rehearsal.worker, state, user.1, &row, has_state)?;
         item.user = Some(id);
         if skipped.is_empty() {
             return Ok(vec![item]);
@@ -242,44 +241,42 @@ impl Jobs {
     }
 
     /// Adds the steps of `item` to the rehearsal, or returns why they are refused.
-    async fn rehearse_item(
-        &self,
-        worker: &Caller,
-        rehearsal: &mut Rehearsal,
-        item: &Item,
-    ) -> Result<Option<String>> {
-        if item.steps.is_empty() {
-            return Ok(None);
-        }
-        let mut after = rehearsal.state.clone();
-        match self.rehearse_steps(worker, &mut after, &item.steps).await {
-            Ok(_) => rehearsal.state = after,
-            Err(error) if is_about_row(&error) => return Ok(Some(error.to_string())),
-            Err(error) => return Err(error),
+    async fn rehearse_item(&self, preview: &mut Preview, item: &Item) -> Result<Option<String>> {
+        let before = preview.rehearsal.draft.savepoint();
+        for step in &item.steps {
+            match self.rehearse_step(&mut preview.rehearsal, step).await {
+                Ok(_) => {}
+                Err(error) if is_about_row(&error) => {
+                    preview.rehearsal.draft.roll_back(before);
+                    return Ok(Some(error.to_string()));
+                }
+                Err(error) => return Err(error),
+            }
         }
         Ok(None)
     }
 }
 
 async fn preview_addition(
-    worker: &Caller,
-    rehearsal: &mut Rehearsal,
+    preview: &mut Preview,
     (line, name): (u64, &FullName),
     row: Box<ImportRow>,
 ) -> Result<Item> {
-    let is_shared = rehearsal.new_names.contains(name.bare());
+    let is_shared = preview.new_names.contains(name.bare());
     // Hashing a password takes as long as a login, and shows nothing.
     let mut tried = ImportRow::clone(&row);
     if let Some(password) = tried.user.password.take_if(|_| row.user.password_hash.is_none()) {
         check_password_length(&password)?;
         tried.user.mschap = false;
     }
-    let command = row_addition(worker, &rehearsal.state, tried, is_shared).await?;
-    rehearse(&mut rehearsal.state, command)?;
-    let id = rehearsal.state.namesake(name).ok_or(AdminError::UnexpectedResult)?;
-    rehearsal.lines.insert(id, line);
-    rehearsal.new_names.insert(name.bare().clone());
-    let (shown, fields) = (rehearsal.state.own_name(id).to_string(), new_fields(&row));
+    let rehearsal = &preview.rehearsal;
+    let command = row_addition(&rehearsal.worker, &rehearsal.state(), tried, is_shared).await?;
+    rehearsal.propose(command).await?;
+    let state = rehearsal.state();
+    let id = state.namesake(name).ok_or(AdminError::UnexpectedResult)?;
+    preview.lines.insert(id, line);
+    preview.new_names.insert(name.bare().clone());
+    let (shown, fields) = (state.own_name(id).to_string(), new_fields(&row));
     let mut item = Item::new(shown, JobOutcome::Added, vec![Step::Add { row, is_shared }]);
     item.row.fields = fields;
     Ok(item)

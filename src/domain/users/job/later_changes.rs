@@ -25,6 +25,12 @@ pub struct LaterChanges {
     fields: BTreeMap<UserId, Vec<FieldChange>>,
     /// Each edit of the watched users' parts. For an undo, that includes those of the job itself.
     parts: BTreeMap<UserId, Vec<UserPart>>,
+    /// The parts that the job itself has edited, where the history says so. An undo that is resumed may have
+    /// edited one again.
+    own_parts: BTreeMap<UserId, Vec<UserPart>>,
+    job: String,
+    /// How often each user was invited whose invitation an undo revokes. A resend may keep the code.
+    invitations: BTreeMap<UserId, usize>,
     pub(super) is_undo: bool,
     /// The earlier names of renamed and deleted groups. Other groups may have them now.
     pub(super) former_groups: BTreeSet<String>,
@@ -32,11 +38,13 @@ pub struct LaterChanges {
 
 impl Jobs {
     pub(super) async fn later_changes(&self, job: &SharedJob) -> Result<LaterChanges> {
-        let (first, mut later) = {
+        let (first, mut later, removes_groups) = {
             let job = job.lock();
-            (job.first_record, LaterChanges::watching(&job))
+            (job.first_record, LaterChanges::watching(&job), !job.groups_to_remove().is_empty())
         };
-        if later.fields.is_empty() && later.parts.is_empty() {
+        let watches_users =
+            !later.fields.is_empty() || !later.parts.is_empty() || !later.invitations.is_empty();
+        if !watches_users && !removes_groups {
             return Ok(later);
         }
         let state = self.replica.cluster.read_archived().await?;
@@ -61,12 +69,15 @@ impl Jobs {
 impl LaterChanges {
     /// No changes yet, for the users whom `job` must watch.
     fn watching(job: &Job) -> Self {
-        let mut later = Self { is_undo: job.is_undo, ..Self::default() };
+        let mut later = Self { job: job.id.clone(), is_undo: job.is_undo, ..Self::default() };
         for step in job.items.iter().flat_map(|item| &item.steps) {
             if let Step::Change(user, UserStep::Edit(edit)) = step
                 && (edit.enabled.is_some() || edit.regroups())
             {
                 later.fields.insert(*user, Vec::new());
+            }
+            if let Step::Change(user, UserStep::EndInvitation(Some(_))) = step {
+                later.invitations.insert(*user, 0);
             }
             if let Some((user, _)) = later.watched_part(step) {
                 later.parts.insert(user, Vec::new());
@@ -85,8 +96,21 @@ impl LaterChanges {
         if let Some(fields) = event.user.and_then(|user| self.fields.get_mut(&user)) {
             fields.extend_from_slice(&event.changes);
         }
+        if let Some(user) = event.user.filter(|_| event.action == "user.invite") {
+            self.invitations.entry(user).and_modify(|count| *count += 1);
+        }
+        let mut changes = event.changes.iter();
+        let is_own =
+            changes.any(|it| &*it.field == "job" && it.after.as_deref() == Some(&self.job));
         let edits = event.trace.iter().flat_map(|trace| &trace.edits);
         for (user, part) in edits.filter_map(|edit| edit.slot.user_part()) {
+            if is_own {
+                let own = self.own_parts.entry(user).or_default();
+                if !self.is_undo || own.contains(&part) {
+                    continue;
+                }
+                own.push(part);
+            }
             self.parts.entry(user).and_modify(|parts| parts.push(part));
         }
         // An objection blocks its user without a trace, and leaves an earlier block as it is.
@@ -116,6 +140,11 @@ impl LaterChanges {
 
     /// Rejects a step if somebody else has edited its part since the job was prepared.
     pub fn check(&self, step: &Step) -> Result<()> {
+        if let Step::Change(user, UserStep::EndInvitation(Some(_))) = step
+            && self.invitations.get(user).is_some_and(|count| *count > 1)
+        {
+            return Err(left("the user was invited again"));
+        }
         let Some((user, part)) = self.watched_part(step) else { return Ok(()) };
         if !self.has_edited(user, part) {
             return Ok(());

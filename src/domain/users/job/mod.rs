@@ -19,15 +19,17 @@ mod bulk;
 mod confirmation;
 mod erasure;
 mod file;
+mod holdings;
 mod import;
 mod later_changes;
+mod new_groups;
+mod rehearsal;
 mod requester;
 mod run;
 mod step;
 mod store;
 
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -41,7 +43,6 @@ use watchword_base::error_chain::chain;
 use watchword_core::State;
 use watchword_core::access::permission::Permission;
 use watchword_core::node::NodeId;
-use watchword_delivery::Deliveries;
 
 use self::file::JobFiles;
 use self::requester::Requester;
@@ -59,8 +60,6 @@ const LIST_TIMEOUT: Duration = Duration::from_secs(2);
 #[derive(Clone)]
 pub struct Jobs {
     replica: Replica,
-    /// They carry the invitations.
-    deliveries: Arc<Deliveries>,
     stop: CancellationToken,
     store: JobStore,
 }
@@ -183,15 +182,10 @@ async fn jobs_at(
 
 impl Jobs {
     /// Started jobs are kept below `data_dir`. Running ones end when `stop` does.
-    pub fn new(
-        replica: Replica,
-        deliveries: Arc<Deliveries>,
-        data_dir: Option<&Path>,
-        stop: CancellationToken,
-    ) -> Self {
+    pub fn new(replica: Replica, data_dir: Option<&Path>, stop: CancellationToken) -> Self {
         let mut store = JobStore::default();
-        store.files = data_dir.map(|dir| JobFiles::new(dir, replica.keys.clone()));
-        Self { replica, deliveries, stop, store }
+        store.files = data_dir.map(|dir| JobFiles::new(dir, replica.clone()));
+        Self { replica, stop, store }
     }
 
     /// Reads the jobs from before the restart, and forgets them when their time is over.
@@ -228,7 +222,7 @@ impl Jobs {
                 Order::Undo => self.start_job(&worker, &job, Job::undo).await?,
                 Order::Stop => {
                     job.lock().stop();
-                    wait_briefly(&job).await;
+                    wait_for_rest(&job, SHORT_JOB).await;
                 }
             }
             views.push(job.lock().view(rows));
@@ -250,7 +244,7 @@ impl Jobs {
                 jobs.run_job(&worker, &shared).await
             });
         }
-        wait_briefly(job).await;
+        wait_for_rest(job, SHORT_JOB).await;
         Ok(())
     }
 
@@ -262,6 +256,8 @@ impl Jobs {
         work: impl Future<Output = Result<JobState>> + Send + 'static,
     ) {
         let (job, store, stop) = (job.clone(), self.store.clone(), self.stop.clone());
+        // It holds several states. Each wrapper would copy those on the stack.
+        let work = Box::pin(work);
         tokio::spawn(stop.run_until_cancelled_owned(async move {
             match work.await {
                 Ok(state) => job.lock().rest(state, None),
@@ -285,8 +281,8 @@ fn may_see(worker: &Caller, state: &State, requester: &Requester, job: &Job) -> 
         && (is_own || worker.is_permitted(state, job.work.needs(), None))
 }
 
-async fn wait_briefly(job: &SharedJob) {
+async fn wait_for_rest(job: &SharedJob, timeout: Duration) {
     let rested = job.lock().rested.clone();
     // If it takes longer, the answer shows how far it is.
-    let _in_time = tokio::time::timeout(SHORT_JOB, rested.cancelled()).await;
+    let _in_time = tokio::time::timeout(timeout, rested.cancelled()).await;
 }

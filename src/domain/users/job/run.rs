@@ -3,25 +3,24 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-use watchword_admin_kit::mail::reminder::start_reminders;
 use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::{BulkAction, JobOutcome, JobState};
 use watchword_base::clock;
-use watchword_base::error_chain::chain;
 use watchword_core::access::actor::Actor;
-use watchword_core::command::ChangeOrigin;
-use watchword_core::user::activation::CodeDigest;
 use watchword_core::{Refusal, State};
 
 use super::Jobs;
+use super::holdings::Holdings;
 use super::later_changes::LaterChanges;
+use super::new_groups;
 use super::step::Step;
 use super::store::{Item, SharedJob, Work};
 use crate::user::import_row::is_about_row;
+use crate::user::invitation::{PlannedInvitation, email_before_upgrade};
 
 /// Rows that are worked on at once. Their changes share the writes to the log.
 const ROWS_AT_ONCE: usize = 64;
-/// The same for invitations: mail servers limit the connections of one sender.
+/// The same for invitations that are mailed without the outbox: mail servers limit the connections of one sender.
 const MAILS_AT_ONCE: usize = 8;
 /// How long a step may fail before the job stops, and the pause between its tries.
 const STALL_TIMEOUT: Duration = Duration::from_secs(300);
@@ -43,8 +42,8 @@ struct Tries<'a> {
     place: usize,
     /// The place of the step in the row.
     number: usize,
-    /// The invitation that has been mailed.
-    mailed: Option<CodeDigest>,
+    /// The invitation that it has proposed.
+    invitation: Option<PlannedInvitation>,
     /// What the step has left out.
     remark: Option<String>,
 }
@@ -56,6 +55,21 @@ impl Tries<'_> {
             *undo = steps;
         }
     }
+
+    /// Follows a change that was made.
+    async fn finish(&mut self, worker: &Caller) -> Result<()> {
+        if let Some(PlannedInvitation { command, seed }) = self.invitation.take()
+            && let Err(why) = email_before_upgrade(worker, &command, seed).await
+        {
+            self.remark = Some(format!("cannot send the email: {why}; resend the invitation"));
+        }
+        if let Some(held) = self.item.held.as_ref().filter(|held| !held.is_empty()) {
+            let mut losses = held.lost_in(&worker.state().await?);
+            losses.invitation = losses.invitation.or(self.item.row.losses.invitation);
+            self.item.row.losses = losses;
+        }
+        Ok(())
+    }
 }
 
 impl Jobs {
@@ -65,17 +79,12 @@ impl Jobs {
             let job = job.lock();
             (job.work.clone(), job.request, job.is_undo, job.items.len())
         };
-        let at_once = match work {
-            Work::Bulk(BulkAction::Invite | BulkAction::InviteAgain, _) => MAILS_AT_ONCE,
-            Work::Bulk(..) | Work::Import | Work::OverwritingImport => ROWS_AT_ONCE,
-        };
-        let mut context = worker.context.without_receipt(request).for_row(usize::from(is_undo));
-        context.origin = match work {
-            Work::Import => ChangeOrigin::Import,
-            Work::OverwritingImport => ChangeOrigin::OverwritingImport,
-            Work::Bulk(..) => ChangeOrigin::Manual,
-        };
-        context.file = job.lock().file;
+        let is_invitation =
+            matches!(work, Work::Bulk(BulkAction::Invite | BulkAction::InviteAgain, _));
+        let has_outbox = self.replica.cluster.look(|state| state.rules().has_outbox);
+        let at_once = if is_invitation && !has_outbox { MAILS_AT_ONCE } else { ROWS_AT_ONCE };
+        let context = job.lock().context_for(&worker.context);
+        let context = context.without_receipt(request).for_row(usize::from(is_undo));
         let later = self.later_changes(job).await?;
         self.store.save(job).await?;
         let run = Run { job, work, later, turn: tokio::sync::Mutex::default() };
@@ -93,6 +102,8 @@ impl Jobs {
             }
             join_all(rows).await.into_iter().collect::<Result<(), _>>()?;
         }
+        let worker = worker.with_context(context.for_row(length));
+        new_groups::remove_unused(&worker, job, &run.later).await?;
         Ok(JobState::Done)
     }
 
@@ -128,7 +139,7 @@ impl Jobs {
         item.undo.resize_with(item.steps.len(), Vec::new);
         let (mut outcome, mut reasons) = (None, Vec::new());
         for (number, step) in item.steps.clone().iter().enumerate() {
-            let mut tries = Tries { item, place, number, mailed: None, remark: None };
+            let mut tries = Tries { item, place, number, invitation: None, remark: None };
             match self.run_step(worker, run, step, &mut tries).await {
                 Ok(true) if matches!(step, Step::Add { .. }) => outcome = Some(JobOutcome::Added),
                 Ok(true) => outcome = Some(JobOutcome::Changed),
@@ -153,6 +164,7 @@ impl Jobs {
         }
         // They may hold passwords and keys.
         item.steps = Vec::new();
+        item.held = None;
         Ok(())
     }
 
@@ -196,6 +208,7 @@ impl Jobs {
     ) -> Result<bool> {
         let state = worker.state().await?;
         if worker.context.is_repeated(&state) {
+            tries.finish(worker).await?;
             return Ok(true);
         }
         check_worker(worker, &state, &run.work)?;
@@ -204,25 +217,20 @@ impl Jobs {
         };
         run.later.check(step)?;
         tries.remark = plan.remark;
+        tries.invitation = plan.invitation;
+        if tries.item.held.is_none() {
+            tries.item.held = step.user().map(|user| Holdings::of(&state, user));
+        }
+        if !matches!(run.work, Work::Bulk(..)) && !run.later.is_undo {
+            tries.item.new_groups.extend(new_groups::created_by(&state, &plan.command));
+        }
         if !plan.undo.is_empty() {
             tries.set_undo(plan.undo);
             self.save_row(run, tries.place, tries.item).await?;
         }
-        let Some(invitation) = plan.invitation else {
-            return worker.propose(plan.command).await.map(|()| !plan.only_confirms);
-        };
-        // The new code ends the earlier one, so it is stored only when its mail has gone out.
-        if tries.mailed != Some(invitation.digest) {
-            let signed = worker.context.sign(&self.replica.cluster, plan.command.clone())?;
-            self.mail_ahead(&state, signed, &invitation).await?;
-            tries.mailed = Some(invitation.digest);
-        }
         worker.propose(plan.command).await?;
-        let codes = vec![(invitation.digest, invitation.seed)];
-        if let Err(error) = start_reminders(&self.replica, codes, invitation.for_ms).await {
-            tries.remark = Some(format!("cannot schedule reminders: {}", chain(&error)));
-        }
-        Ok(true)
+        tries.finish(worker).await?;
+        Ok(!plan.only_confirms)
     }
 }
 

@@ -3,43 +3,34 @@
 //! A step names its user by id, so a new name or a namesake does not mislead it. It never overwrites
 //! what somebody has changed since it was planned. So undoing a step is just another step.
 
-use std::time::Duration;
-
 use serde::{Deserialize, Serialize};
 use watchword_admin_kit::caller::read_modify_write::guarded;
-use watchword_admin_kit::group::name_check::check_group_names;
-use watchword_admin_kit::mail::invitation::{invitation_mail, usual_ms};
-use watchword_admin_kit::mail::reminder::code_of;
 use watchword_admin_kit::{AdminError, Caller, Result};
 use watchword_api::ImportRow;
 use watchword_base::clock;
-use watchword_base::error_chain::chain;
 use watchword_core::access::actor::Actor;
 use watchword_core::command::{
-    AddDevice, ChangeNames, ChangeUser, DeleteUser, DiscardToken, GrantBypass, InviteApp,
-    NewDevice, RecordVersion, RevokeDevice, UnblockUser, WithdrawInvitation,
+    AddDevice, ChangeNames, ChangeUser, DeleteUser, DiscardToken, GrantBypass, NewDevice,
+    RecordVersion, RevokeDevice, UnblockUser, WithdrawInvitation,
 };
 use watchword_core::id::{DeviceId, UserId};
-use watchword_core::provider::Medium;
 use watchword_core::revert::UserPart;
 use watchword_core::user::UserEntry;
 use watchword_core::user::activation::CodeDigest;
 use watchword_core::user::device::Kind;
 use watchword_core::user::name_index::FullName;
-use watchword_core::user::reminder::CodeSeed;
-use watchword_core::{Command, Refusal, State};
+use watchword_core::{Command, State};
 
 use super::Jobs;
 use super::account::Account;
 use super::action::{self, Action};
 use super::later_changes::LaterChanges;
 use crate::user::import_row::{rehearse, row_addition};
-use crate::user::invitation::{OUTRANKS_MAIL, check_not_expired, check_usable};
+use crate::user::invitation::{
+    OUTRANKS_MAIL, PlannedInvitation, bulk_invitation, check_not_expired, check_usable,
+};
 use crate::user::profile_edit::ProfileEdit;
 use crate::user::view;
-
-/// How long a mail server may take for one invitation.
-const MAIL_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Serialize, Deserialize)]
 pub enum Step {
@@ -85,18 +76,10 @@ pub struct Plan {
     pub(super) undo: Vec<Step>,
     /// What it leaves out.
     pub(super) remark: Option<String>,
-    /// Must be mailed before the command is proposed.
-    pub(super) invitation: Option<NewInvitation>,
+    /// The invitation that the command makes.
+    pub(super) invitation: Option<PlannedInvitation>,
     /// Whether it only records a decision that leaves the user as before.
     pub(super) only_confirms: bool,
-}
-
-pub(super) struct NewInvitation {
-    user: UserId,
-    code: String,
-    pub(super) digest: CodeDigest,
-    pub(super) seed: CodeSeed,
-    pub(super) for_ms: u64,
 }
 
 impl Step {
@@ -164,26 +147,6 @@ impl Jobs {
                 None => Err(left("the user no longer exists")),
             },
         }
-    }
-
-    /// Tries `steps` on a `copy` of the state. Returns whether they change anything.
-    pub(super) async fn rehearse_steps(
-        &self,
-        worker: &Caller,
-        copy: &mut State,
-        steps: &[Step],
-    ) -> Result<bool> {
-        let later = LaterChanges::default();
-        let mut has_changed = false;
-        for step in steps {
-            if let Some(plan) = self.plan(worker, copy, step, &later).await? {
-                worker.check(copy, &plan.command)?;
-                check_group_names(copy, &plan.command)?;
-                rehearse(copy, plan.command)?;
-                has_changed = true;
-            }
-        }
-        Ok(has_changed)
     }
 
     fn plan_addition(&self, state: &State, command: Command) -> Result<Plan> {
@@ -285,7 +248,7 @@ impl Jobs {
             }
             UserStep::Invite { is_again: false } if invitation.is_some() => None,
             UserStep::Invite { .. } => {
-                Some(self.plan_invitation(worker, state, (user, record), invitation.is_some())?)
+                Some(plan_invitation(worker, state, (user, record), invitation.is_some())?)
             }
             UserStep::EndInvitation(digest) => {
                 let is_open = match digest {
@@ -321,55 +284,37 @@ impl Jobs {
             }),
         })
     }
+}
 
-    fn plan_invitation(
-        &self,
-        worker: &Caller,
-        state: &State,
-        (user, record): UserEntry<'_>,
-        has_earlier: bool,
-    ) -> Result<Plan> {
-        if !record.enabled {
-            return Err(left("the user is disabled"));
-        }
-        if record.profile.mail.is_empty() {
-            return Err(left("the user has no email address"));
-        }
-        if state.outranks_a_supplier(user) {
-            return Err(left(OUTRANKS_MAIL));
-        }
-        check_not_expired(record)?;
+fn plan_invitation(
+    worker: &Caller,
+    state: &State,
+    (user, record): UserEntry<'_>,
+    has_earlier: bool,
+) -> Result<Plan> {
+    if !record.enabled {
+        return Err(left("the user is disabled"));
+    }
+    if record.profile.mail.is_empty() {
+        return Err(left("the user has no email address"));
+    }
+    if state.outranks_a_supplier(user) {
+        return Err(left(OUTRANKS_MAIL));
+    }
+    check_not_expired(record)?;
+    // Further codes would push out earlier ones.
+    if !has_earlier && state.invitation_room(clock::now()) == 0 {
+        return Err(left("too many pending invitations; try again after some are used"));
+    }
+    if !state.awaits_password(user) {
         check_usable(state, record)?;
-        // Further codes would push out earlier ones.
-        if !has_earlier && state.invitation_room(clock::now()) == 0 {
-            return Err(left("too many pending invitations; try again after some are used"));
-        }
-        let (seed, for_ms, by) = (worker.draw()?, usual_ms(state), worker.caller_name(state));
-        let (code, digest) = code_of(&self.replica.keys, &seed)?;
-        // The earlier code cannot be brought back, so undoing would leave the user with none.
-        let undo =
-            (!has_earlier).then_some(Step::Change(user, UserStep::EndInvitation(Some(digest))));
-        let plan = Plan::of(
-            InviteApp { digest, user, by, for_ms, replaces: None, chooses_password: false },
-            undo,
-        );
-        Ok(Plan { invitation: Some(NewInvitation { user, code, digest, seed, for_ms }), ..plan })
     }
-
-    /// Mails the invitation that `command` will make.
-    pub(super) async fn mail_ahead(
-        &self,
-        state: &State,
-        command: Command,
-        invitation: &NewInvitation,
-    ) -> Result<()> {
-        let mut after = state.clone();
-        rehearse(&mut after, command)?;
-        let mail = invitation_mail(&after, invitation.user, &invitation.code, false, after.time());
-        let (mail, carriers) = (mail.ok_or(Refusal::UserUnknown)?, after.carriers(Medium::Mail));
-        let sent = self.deliveries.send(&carriers, &mail, MAIL_TIMEOUT).await;
-        sent.map(drop).map_err(|error| left(&format!("cannot send the email: {}", chain(&error))))
-    }
+    let invitation = bulk_invitation(worker, state, user)?;
+    // Undoing a resend would leave the user with no invitation.
+    let end = UserStep::EndInvitation(Some(invitation.command.digest));
+    let undo = (!has_earlier).then_some(Step::Change(user, end));
+    let plan = Plan::of(invitation.command.clone(), undo);
+    Ok(Plan { invitation: Some(invitation), ..plan })
 }
 
 /// The reason for which a user is left out.

@@ -1,34 +1,38 @@
 //! The jobs of this node, and the states through which each goes. Nothing here changes a user.
 
 use std::cmp::Reverse;
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
-use watchword_admin_kit::{AdminError, Caller, Result};
+use watchword_admin_kit::{ActorContext, AdminError, Caller, Result};
 use watchword_api::{
-    BulkAction, JOB_PAGE_ROWS, JobCounts, JobOutcome, JobRow, JobRowFilter, JobState, JobView,
+    BulkAction, InvitationLoss, JOB_PAGE_ROWS, JobCounts, JobDetails, JobLosses, JobOutcome,
+    JobRow, JobRowFilter, JobState, JobView, SendingForecast, UserLosses,
 };
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::random;
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
+use watchword_core::command::ChangeOrigin;
 use watchword_core::id::{RequestId, UserId};
+use watchword_core::sealed::KeyId;
 use watchword_core::time::Timestamp;
 use watchword_core::user::unconfirmed::FileDigest;
 use watchword_core::{Refusal, State};
 
 use super::Jobs;
 use super::file::JobFiles;
+use super::holdings::Holdings;
 use super::requester::Requester;
 use super::step::Step;
 
 /// How long a job is kept that nobody has started. It may hold passwords, and it gets out of date.
 const UNSTARTED_KEPT: Duration = Duration::from_secs(3_600);
 /// How long any other is kept after its end, and can be undone.
-const STARTED_KEPT: Duration = Duration::from_secs(24 * 3_600);
+pub(super) const STARTED_KEPT: Duration = Duration::from_secs(24 * 3_600);
 /// The jobs of one person at one node, by how far they are.
 const ACTIVE_MAX: usize = 3;
 const UNSTARTED_MAX: usize = 3;
@@ -40,7 +44,8 @@ pub(super) struct JobStore {
     jobs: Arc<Mutex<Vec<SharedJob>>>,
     /// `None`: the node has no disk.
     pub(super) files: Option<JobFiles>,
-    restored: Arc<OnceCell<()>>,
+    /// The files from before the restart whose key is missing so far. `None`: the folder was not read yet.
+    unopened: Arc<tokio::sync::Mutex<Option<Vec<PathBuf>>>>,
     /// Held while a file is replaced, so that no earlier version overtakes a later one.
     saving: Arc<tokio::sync::Mutex<()>>,
 }
@@ -61,6 +66,10 @@ pub(super) struct SavedJob {
     problem: Option<String>,
     notes: Vec<String>,
     total: usize,
+    #[serde(default)]
+    details: JobDetails,
+    #[serde(default)]
+    sending: Option<SendingForecast>,
 }
 
 #[derive(Clone)]
@@ -70,6 +79,8 @@ pub(super) struct Job {
     /// It begins with the number of this node.
     pub(super) id: String,
     pub(super) work: Work,
+    pub(super) details: JobDetails,
+    pub(super) sending: Option<SendingForecast>,
     /// The file of an import. It is not saved: without it, importing the file again counts as a new decision.
     pub(super) file: Option<FileDigest>,
     pub(super) owner: Requester,
@@ -97,6 +108,8 @@ pub(super) struct Job {
     pub(super) erasure_count: u64,
     /// Whether its file may still have rows that were erased.
     pub(super) has_erased_rows: bool,
+    /// The key with which this process has last saved it.
+    file_key: Option<KeyId>,
 }
 
 /// What a job does.
@@ -120,6 +133,12 @@ pub(super) struct Item {
     pub(super) steps: Vec<Step>,
     /// For each step that may have changed something, the steps that undo it.
     pub(super) undo: Vec<Vec<Step>>,
+    /// What its user had before its first change, until it is done.
+    #[serde(default)]
+    pub(super) held: Option<Holdings>,
+    /// The groups that this row of an import has created.
+    #[serde(default)]
+    pub(super) new_groups: Vec<String>,
 }
 
 impl Jobs {
@@ -135,6 +154,8 @@ impl Jobs {
         let job = SharedJob(Arc::new(Mutex::new(Job {
             id: format!("{}-{:016x}", self.replica.node(), u64::from_be_bytes(random::bytes()?)),
             work,
+            details: JobDetails::default(),
+            sending: None,
             file: None,
             owner: owner.clone(),
             by: caller.caller_name(state).to_string(),
@@ -153,6 +174,7 @@ impl Jobs {
             items: Vec::new(),
             erasure_count: 0,
             has_erased_rows: false,
+            file_key: None,
         })));
         let mut jobs = self.store.lock();
         // The new job will be one of each kind in its turn.
@@ -202,15 +224,19 @@ impl JobStore {
         self.save_if(job, |_| true).await
     }
 
-    /// Replaces the file of a job from which rows were erased. A running job appends to its file, so it waits.
-    pub(super) async fn save_after_erasure(&self, job: &SharedJob) -> Result<()> {
+    /// Replaces the file of a job if rows were erased from it, or if it may be sealed with an earlier key. A
+    /// running job appends to its file, so it waits.
+    pub(super) async fn save_if_outdated(&self, job: &SharedJob) -> Result<()> {
+        let Some(files) = &self.files else { return Ok(()) };
+        let key = files.key_id()?;
         let is_due = |job: &Job| {
-            job.has_erased_rows && matches!(job.state, JobState::Stopped | JobState::Done)
+            (job.has_erased_rows || job.file_key != Some(key))
+                && matches!(job.state, JobState::Stopped | JobState::Done)
         };
         self.save_if(job, is_due).await
     }
 
-    async fn save_if(&self, job: &SharedJob, is_due: fn(&Job) -> bool) -> Result<()> {
+    async fn save_if(&self, job: &SharedJob, is_due: impl Fn(&Job) -> bool) -> Result<()> {
         let Some(files) = &self.files else { return Ok(()) };
         let _saving = self.saving.lock().await;
         let (saved, items, had_erased_rows) = {
@@ -222,25 +248,28 @@ impl JobStore {
         };
         let saved = files.save(saved, items).await;
         job.lock().has_erased_rows |= had_erased_rows && saved.is_err();
-        saved
+        job.lock().file_key = Some(saved?);
+        Ok(())
     }
 
-    /// Reads the jobs from before the restart, once.
+    /// Reads the jobs from before the restart. A file whose key this node's state lacks is tried again
+    /// at the next call.
     pub(super) async fn restore(&self) {
         let Some(files) = &self.files else { return };
-        let restore = || async {
-            match files.load().await {
-                Ok(mut saved) => {
-                    saved.sort_by_key(|(job, _)| Reverse(job.created));
-                    let jobs = saved.into_iter().map(|(job, items)| Job::restored(job, items));
-                    self.lock().extend(jobs.map(|job| SharedJob(Arc::new(Mutex::new(job)))));
-                }
-                Err(error) => {
-                    tracing::warn!(%error, "cannot read the jobs from before the restart")
-                }
+        let mut unopened = self.unopened.lock().await;
+        if unopened.as_ref().is_some_and(Vec::is_empty) {
+            return;
+        }
+        match files.load(unopened.clone()).await {
+            Ok(loaded) => {
+                let restored = loaded.jobs.into_iter().map(|(job, rows)| Job::restored(job, rows));
+                let mut jobs = self.lock();
+                jobs.extend(restored.map(|job| SharedJob(Arc::new(Mutex::new(job)))));
+                jobs.sort_by_cached_key(|job| Reverse(job.lock().created));
+                *unopened = Some(loaded.unopened);
             }
-        };
-        self.restored.get_or_init(restore).await;
+            Err(error) => tracing::warn!(%error, "cannot read the jobs from before the restart"),
+        }
     }
 
     /// Forgets a job that has just come to rest when its time is over, also if nobody asks for jobs.
@@ -263,14 +292,29 @@ impl SharedJob {
 }
 
 impl Job {
+    /// `context`, for the changes of this job.
+    pub(super) fn context_for(&self, context: &ActorContext) -> ActorContext {
+        let mut context = context.clone();
+        context.origin = match self.work {
+            Work::Import => ChangeOrigin::Import,
+            Work::OverwritingImport => ChangeOrigin::OverwritingImport,
+            Work::Bulk(..) => ChangeOrigin::Manual,
+        };
+        context.file = self.file;
+        context.job = Some(self.id.as_str().into());
+        context
+    }
+
     fn for_file(&self) -> SavedJob {
+        // Saving it again must not prolong its life.
+        let rest_ms = u64::try_from(self.rest_so_far().as_millis()).unwrap_or(u64::MAX);
         SavedJob {
             id: self.id.clone(),
             work: self.work.clone(),
             owner: self.owner.clone(),
             by: self.by.clone(),
             created: self.created,
-            saved: clock::now(),
+            saved: Timestamp(clock::now().0.saturating_sub(rest_ms)),
             first_record: self.first_record,
             request: self.request,
             state: self.state,
@@ -278,6 +322,8 @@ impl Job {
             problem: self.problem.clone(),
             notes: self.notes.clone(),
             total: self.total,
+            details: self.details.clone(),
+            sending: self.sending.clone(),
         }
     }
 
@@ -297,6 +343,8 @@ impl Job {
             problem,
             notes,
             total,
+            details,
+            sending,
         } = saved;
         let was_running = state.is_active();
         let rested = CancellationToken::new();
@@ -304,6 +352,8 @@ impl Job {
         Self {
             id,
             work,
+            details,
+            sending,
             file: None,
             owner,
             by,
@@ -324,6 +374,7 @@ impl Job {
             items,
             erasure_count: 0,
             has_erased_rows: false,
+            file_key: None,
         }
     }
 
@@ -336,6 +387,7 @@ impl Job {
             JobState::Stopped => {}
             JobState::Ready => {
                 for item in self.items.iter_mut().filter(|item| !item.steps.is_empty()) {
+                    item.row.losses = UserLosses::default();
                     if item.row.outcome == JobOutcome::Changed && !update {
                         item.steps.clear();
                         item.row.fields.clear();
@@ -346,16 +398,20 @@ impl Job {
                     }
                 }
                 self.total = self.count(JobOutcome::Waiting);
+                // A new user is told nothing.
+                if !update && !matches!(self.work, Work::Bulk(..)) {
+                    self.sending = None;
+                }
             }
         }
         self.run();
         Ok(true)
     }
 
-    /// Turns it into its own undoing. Returns whether a task must run it.
+    /// Turns it into its own undoing, or resumes that. Returns whether a task must run it.
     pub(super) fn undo(&mut self) -> Result<bool> {
         if self.is_undo {
-            return Ok(false);
+            return self.start(false);
         }
         if !self.can_undo() {
             return Err(conflict(match self.state.is_active() {
@@ -367,10 +423,15 @@ impl Job {
         for item in &mut self.items {
             item.steps = std::mem::take(&mut item.undo).into_iter().flatten().collect();
             item.row.fields.clear();
+            let was_revoked = item.row.losses.invitation == Some(InvitationLoss::Revoked);
+            let invitation = was_revoked.then_some(InvitationLoss::NotRestored);
+            item.row.losses = UserLosses { invitation, ..UserLosses::default() };
+            item.held = None;
             (item.row.outcome, item.row.reason) = (JobOutcome::Waiting, None);
         }
         (self.is_undo, self.total) = (true, self.items.len());
         self.file = None;
+        self.sending = None;
         self.notes.clear();
         self.run();
         Ok(true)
@@ -394,6 +455,7 @@ impl Job {
     pub(super) fn rest(&mut self, state: JobState, problem: Option<String>) {
         if state == JobState::Cancelled {
             (self.items, self.total) = (Vec::new(), 0);
+            self.sending = None;
         }
         (self.state, self.problem, self.rested_at) = (state, problem, clock::monotonic());
         self.earlier_rest = Duration::ZERO;
@@ -405,8 +467,15 @@ impl Job {
         self.state.is_active()
     }
 
+    fn rest_so_far(&self) -> Duration {
+        if self.is_active() {
+            return Duration::ZERO;
+        }
+        clock::monotonic().saturating_sub(self.rested_at) + self.earlier_rest
+    }
+
     fn has_expired(&self) -> bool {
-        let rest = clock::monotonic().saturating_sub(self.rested_at) + self.earlier_rest;
+        let rest = self.rest_so_far();
         match self.state {
             JobState::Preparing | JobState::Running => false,
             JobState::Ready | JobState::Cancelled => rest >= UNSTARTED_KEPT,
@@ -422,18 +491,22 @@ impl Job {
         self.items.iter().map(|item| &item.row).filter(move |row| row.outcome == outcome)
     }
 
-    fn count(&self, outcome: JobOutcome) -> usize {
+    pub(super) fn count(&self, outcome: JobOutcome) -> usize {
         self.with_outcome(outcome).count()
     }
 
     /// The job as shown. Without a filter, it has no rows.
     pub(super) fn view(&self, filter: Option<JobRowFilter>) -> JobView {
-        let [refused, changed, added, unchanged, waiting] =
+        let [refused, changed, added, waiting, unchanged] =
             JobOutcome::ALL.map(|outcome| self.count(outcome) as u64);
         let rows = filter.map(|JobRowFilter { outcome, skip }| {
             let shown =
                 JobOutcome::ALL.into_iter().filter(|it| outcome.is_none_or(|one| one == *it));
-            let rows = shown.flat_map(|outcome| self.with_outcome(outcome));
+            // Those who lose most come first.
+            let rows = shown.flat_map(|outcome| {
+                let severe = self.with_outcome(outcome).filter(|row| row.losses.is_severe());
+                severe.chain(self.with_outcome(outcome).filter(|row| !row.losses.is_severe()))
+            });
             rows.skip(skip.unwrap_or_default()).take(JOB_PAGE_ROWS).cloned().collect()
         });
         let (action, group) = match &self.work {
@@ -441,10 +514,15 @@ impl Job {
             Work::Bulk(action, group) => (Some(*action), group.clone()),
         };
         let total = self.total as u64;
+        let mut losses = JobLosses::default();
+        self.items.iter().for_each(|item| losses.count(&item.row.losses));
         JobView {
             id: self.id.clone(),
             action,
             group,
+            details: self.details.clone(),
+            losses,
+            sending: self.sending.clone(),
             by: self.by.clone(),
             created: rfc3339(self.created),
             state: self.state,
@@ -489,8 +567,11 @@ impl Work {
 
 impl Item {
     pub(super) fn new(username: String, outcome: JobOutcome, steps: Vec<Step>) -> Self {
-        let row = JobRow { line: None, username, outcome, reason: None, fields: Vec::new() };
-        Self { row, user: steps.iter().find_map(Step::user), steps, undo: Vec::new() }
+        let losses = UserLosses::default();
+        let row =
+            JobRow { line: None, username, outcome, reason: None, fields: Vec::new(), losses };
+        let user = steps.iter().find_map(Step::user);
+        Self { row, user, steps, undo: Vec::new(), held: None, new_groups: Vec::new() }
     }
 
     pub(super) fn refused(username: String, reason: String) -> Self {
@@ -510,7 +591,7 @@ impl Item {
             reason: Some(reason.to_owned()),
             ..self.row.clone()
         };
-        Self { row, user: self.user, steps: Vec::new(), undo: self.undo.clone() }
+        Self { row, steps: Vec::new(), ..self.clone() }
     }
 
     fn only_confirms(&self) -> bool {

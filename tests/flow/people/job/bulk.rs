@@ -1,9 +1,13 @@
 //! Actions for many users: whom they reach, who sees them, and what ends them.
 
-use watchword_api::{self as api, BulkAction, JobState, NoFields, RoleFilter, UserState};
+use std::time::Duration;
 
-use super::{Desk, members, rows, staff};
-use crate::harness::{Outcome as _, flow, flow_of_three, text, texts};
+use watchword_api::{
+    self as api, BulkAction, InvitationLoss, JobState, NoFields, RoleFilter, UserState,
+};
+
+use super::{Desk, count_sent, invite, is_valid, members, rows, staff};
+use crate::harness::{Outcome as _, flow, flow_at_level, flow_of_three, text, texts};
 
 #[test]
 #[ignore = "slow"]
@@ -208,7 +212,7 @@ fn undo_does_not_join_a_new_group_with_the_old_name() {
 }
 
 #[test]
-fn a_mail_that_fails_leaves_the_earlier_invitation_and_nobody_is_invited_twice() {
+fn invitations_are_queued_once_and_a_resend_keeps_the_earlier_link() {
     flow(async |at| {
         let desk = Desk::owner(&at).await;
         let server = at.mail_server().await;
@@ -216,31 +220,59 @@ fn a_mail_that_fails_leaves_the_earlier_invitation_and_nobody_is_invited_twice()
         let people = "username,mail\nann,ann@example.org\nbob,unknown@example.org\ncy,\n";
         desk.import(people, false).await;
         let invitations = || server.recipients().iter().filter(|to| to.starts_with("ann@")).count();
-        let body = api::InvitationSpec {
-            seconds: 600,
-            mail: false,
-            replaces: None,
-            choose_password: false,
-        };
-        let earlier = at.perform(api::InviteUser { user: "bob".to_owned(), body }).await.done();
+        let earlier = invite(&at, "bob").await;
 
         let first = desk.act(BulkAction::Invite, &["ann", "bob", "cy"]).await;
         let expected =
             ["cy refused: the user has no email address", "ann changed", "bob unchanged"];
         assert_eq!(rows(&first), expected);
-        assert!(at.view("ann").await.next_reminder.is_some());
         assert_eq!(rows(&desk.act(BulkAction::Invite, &["ann"]).await), ["ann unchanged"]);
-        assert_eq!(invitations(), 1);
+        assert_eq!(count_sent(&at, 1, invitations).await, 1);
+        assert!(at.view("ann").await.next_reminder.is_some());
 
-        let again = rows(&desk.act(BulkAction::InviteAgain, &["ann", "bob"]).await);
-        assert!(again[0].starts_with("bob refused: cannot send the email"), "{again:?}");
-        assert_eq!(invitations(), 2);
-        let body = api::InvitationCode { code: earlier.code };
-        assert_eq!(at.perform(api::LookUpInvitation { body }).await.done().username, "bob");
+        let again = desk.act(BulkAction::InviteAgain, &["ann", "bob"]).await;
+        assert_eq!(rows(&again), ["ann changed", "bob changed"]);
+        assert_eq!(again.losses, api::JobLosses::default());
+        assert_eq!(count_sent(&at, 2, invitations).await, 2);
+        assert!(is_valid(&at, &earlier).await);
 
-        let undone = rows(&desk.undo(&first).await);
-        assert_eq!(undone, ["ann refused: the user has a newer invitation"]);
+        assert_eq!(rows(&desk.undo(&first).await), ["ann refused: the user was invited again"]);
         assert!(at.view("ann").await.invited_until.is_some());
+    });
+}
+
+#[test]
+fn invitations_are_mailed_directly_until_the_upgrade_is_finished() {
+    flow_at_level(5, async |at| {
+        let desk = Desk::owner(&at).await;
+        let server = at.mail_server().await;
+        at.set("app.url", "https://mfa.example.org").await;
+        desk.import("username,mail\nann,ann@example.org\nbob,unknown@example.org\n", false).await;
+        let earlier = invite(&at, "ann").await;
+        let preview = desk.prepare(BulkAction::InviteAgain, &["ann", "bob"]).await;
+        assert_eq!(preview.sending.as_ref().map(|it| it.emails), Some(2));
+        assert_eq!(preview.losses.replaced_invitations, 1);
+
+        let done = desk.run(&preview, false).await;
+        assert_eq!(server.recipients(), ["ann@example.org"]);
+        assert_eq!(done.rows[0].losses.invitation, Some(InvitationLoss::Replaced));
+        assert!(!is_valid(&at, &earlier).await);
+        assert!(rows(&done)[1].contains("cannot send the email"), "{:?}", rows(&done));
+    });
+}
+
+#[test]
+fn undo_resumes_an_undo_that_was_interrupted() {
+    flow(async |at| {
+        let owner = Desk::owner(&at).await;
+        let import = owner.import(&staff(200), false).await;
+        at.set_entry_time(Duration::from_millis(5));
+        owner.abandon(&import, api::UndoJob { id: import.id.clone(), body: NoFields {} }).await;
+        at.perform_on_host(api::StopJob { id: import.id.clone(), body: NoFields {} }).await.done();
+        let stopped = owner.rested(&import.id).await;
+        assert_eq!((stopped.is_undo, stopped.state), (true, JobState::Stopped));
+        let undone = owner.undo(&import).await;
+        assert_eq!((undone.state, undone.counts.changed), (JobState::Done, 200));
     });
 }
 

@@ -176,6 +176,43 @@ fn undo_deletes_only_those_whom_nobody_has_touched_also_after_a_new_data_key() {
 }
 
 #[test]
+fn undo_keeps_users_and_groups_that_somebody_has_come_to_need() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        at.client("vpn").await;
+        at.groups(&["earlier"]).await;
+        at.user("old").await;
+        let file = "username,groups\nplain,earlier;lone;scoped\nnoted,sales;twin\nheld,\nexempt,\n\
+                    old,moved\n";
+        let done = desk.import(file, true).await;
+        assert_eq!((done.counts.added, done.counts.changed), (4, 1), "{:?}", rows(&done));
+        let note = || api::NoteSpec { text: "HR-1".to_owned() };
+        at.perform(api::AddNote { user: "noted".to_owned(), body: note() }).await.done();
+        at.perform(api::HoldUser { user: "held".to_owned(), body: note() }).await.done();
+        let body = api::UserExemptionSpec {
+            application: text("vpn"),
+            policy: None,
+            until: "never".to_owned(),
+            reason: "HR-1".to_owned(),
+        };
+        at.perform(api::ExemptUser { user: "exempt".to_owned(), body }).await.done();
+        Desk::new(&at, "hugo", "helpdesk", &["scoped"]).await;
+        at.perform(api::RemoveGroup { name: "twin".to_owned() }).await.done();
+        at.groups(&["twin"]).await;
+
+        let undone = desk.undo(&done).await;
+        for name in ["noted", "held", "exempt"] {
+            assert!(exists(&at, name).await, "{name}");
+        }
+        let groups: std::collections::BTreeSet<_> =
+            at.look(|state| state.groups().map(|(_, group)| group.name.to_string()).collect());
+        let kept = ["earlier", "sales", "scoped", "twin"];
+        assert_eq!(Vec::from_iter(groups), kept, "{:?} {:?}", rows(&undone), undone.notes);
+        assert!(undone.notes.contains(&"kept group \"sales\": it has members".to_owned()));
+    });
+}
+
+#[test]
 #[ignore = "slow"]
 fn an_import_outlasts_its_leader_and_counts_and_undoes_each_row_once() {
     flow_of_three(async |at| {

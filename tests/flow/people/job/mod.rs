@@ -3,17 +3,19 @@
 mod bulk;
 mod equivalence;
 mod erasure;
+mod file;
 mod import;
 mod pages;
+mod preview;
 mod restriction;
 
 use std::time::Duration;
 
 use data_encoding::BASE64;
-use watchword_admin::AdminError;
+use watchword_admin::{Admin, AdminError, Dispatch};
 use watchword_api::{
     self as api, BulkAction, BulkSpec, GrantView, ImportFile, JobRowFilter, JobStart, JobState,
-    JobView, NoFields, SignIn, UserFilter,
+    JobView, NoFields, Operation, SignIn, UserFilter,
 };
 
 use crate::admin::owner::PASSWORD;
@@ -87,11 +89,19 @@ impl Desk {
     /// Starts a job, and walks away as soon as some of its rows are done.
     async fn begin(&self, job: &JobView) {
         let start = api::StartJob { id: job.id.clone(), body: JobStart::default() };
+        self.abandon(job, start).await;
+    }
+
+    /// The same for any `order` that makes a job run.
+    async fn abandon<O: Operation<Answer = JobView>>(&self, job: &JobView, order: O)
+    where
+        Admin: Dispatch<O>,
+    {
         let halfway = async {
             loop {
                 let show = api::ShowJob { id: job.id.clone(), query: JobRowFilter::default() };
-                let job = self.at.perform_on_host(show).await.done();
-                if job.done > 0 {
+                let job = self.at.perform_on_host::<api::ShowJob>(show).await.done();
+                if job.done > 0 && job.state != JobState::Done {
                     break assert_eq!(job.state, JobState::Running, "{} are done", job.done);
                 }
                 self.at.wait(Duration::from_millis(1)).await;
@@ -100,7 +110,7 @@ impl Desk {
         tokio::select! {
             biased;
             () = halfway => {}
-            early = self.at.perform_as(&self.secret, start) => assert!(early.done().state.is_active()),
+            early = self.at.perform_as(&self.secret, order) => assert!(early.done().state.is_active()),
         }
     }
 
@@ -150,6 +160,34 @@ fn staff(count: usize) -> String {
 async fn members(at: &Scene, group: &str) -> u64 {
     let query = UserFilter { group: text(group), count: true, ..UserFilter::default() };
     at.perform(api::ListUsers { query }).await.done().total.expect("a count") as u64
+}
+
+/// Makes an invitation without an email, and returns its code.
+async fn invite(at: &Scene, name: &str) -> String {
+    let body = api::InvitationSpec {
+        seconds: 86_400,
+        mail: false,
+        replaces: None,
+        choose_password: false,
+    };
+    at.perform(api::InviteUser { user: name.to_owned(), body }).await.done().code
+}
+
+async fn is_valid(at: &Scene, code: &str) -> bool {
+    let body = api::InvitationCode { code: code.to_owned() };
+    at.perform(api::LookUpInvitation { body }).await.is_ok()
+}
+
+/// Lets the outbox send until `count` reaches `expected`, and a little longer. Returns the count.
+async fn count_sent(at: &Scene, expected: usize, count: impl Fn() -> usize) -> usize {
+    for _ in 0..600 {
+        if count() >= expected {
+            break;
+        }
+        at.wait(Duration::from_secs(1)).await;
+    }
+    at.wait(Duration::from_secs(3)).await;
+    count()
 }
 
 async fn exists(at: &Scene, name: &str) -> bool {

@@ -8,7 +8,7 @@ use axum::http::header::{CONTENT_TYPE, COOKIE, LOCATION};
 use watchword_api::{self as api, BulkAction};
 use watchword_front_pages::CONSOLE_PATH;
 
-use super::{Desk, members, rows, staff};
+use super::{Desk, count_sent, invite, members, rows, staff};
 use crate::harness::Outcome as _;
 use crate::harness::{Html, Loaded, Pages, flow, flow_of_three};
 
@@ -126,18 +126,46 @@ fn an_action_for_a_whole_list_asks_first_and_the_list_then_says_who_is_invited()
         desk.import(&staff(60), false).await;
         let list = desk.ask("/people?group=staff", None).await.text;
         assert!(list.find("id=\"bulk\"").expect("the form") < list.find("<table").expect("rows"));
-        let invite = async || desk.send("/people/bulk?group=staff", "act=invite&scope=all").await;
-        says(&invite().await.text, &["there is no SMTP server"]);
+        let invite_all =
+            async || desk.send("/people/bulk?group=staff", "act=invite&scope=all").await;
+        says(&invite_all().await.text, &["there is no SMTP server"]);
 
         let server = at.mail_server().await;
         at.set("app.url", "https://mfa.example.org").await;
-        let page = led_to(&invite().await);
+        let page = led_to(&invite_all().await);
         says(&desk.read(&page).await, &["Send invitation: 60 users?", "Apply to 60 users"]);
+        says(&desk.read(&page).await, &["This sends 60 emails, which takes"]);
         assert_eq!(server.recipients(), [""; 0]);
         desk.send(&page, "do=start").await;
-        says(&desk.read(&page).await, &["Completed for 60 users"]);
-        assert_eq!(server.recipients().len(), 60);
+        says(&desk.read(&page).await, &["Invitations queued for 60 users", "View outbox"]);
+        assert_eq!(count_sent(&at, 60, || server.recipients().len()).await, 60);
         says(&desk.read("/people?q=p000059").await, &["p000059@example.org staff Invited"]);
+    });
+}
+
+#[test]
+fn routine_action_asks_first_if_it_revokes_an_invitation_or_sends_sms() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        at.carrier().await;
+        desk.import("username,phone\nann,\nbob,\ncy,+4915112300001\n", false).await;
+        invite(&at, "bob").await;
+        let act = async |form: &str| led_to(&desk.send("/people/bulk", form).await);
+        says(&desk.read(&act("act=disable&name=ann").await).await, &["Completed for 1 user"]);
+
+        let page = act("act=disable&name=bob").await;
+        says(&desk.read(&page).await, &["Disable: 1 user?", "1 invitation will be revoked"]);
+        desk.send(&page, "do=start").await;
+        says(&desk.read(&page).await, &["Revoked the invitation, which undo cannot restore."]);
+        let undo = format!("{page}/undo");
+        says(&desk.read(&undo).await, &["Invitations remain revoked for 1 user"]);
+        desk.send(&undo, "").await;
+        says(&desk.read(&page).await, &["The invitation is still revoked; send a new one."]);
+
+        at.set("notify.changes_by_others", "1").await;
+        let page = act("act=remove-methods&name=cy&details=yes&including_last=on").await;
+        let expected = ["any method, including", "left without a method", "This sends 1 SMS"];
+        says(&desk.read(&page).await, &expected);
     });
 }
 

@@ -25,7 +25,7 @@ pub enum JobCommand {
     /// Stop a running job or cancel one that has not started
     #[command(after_help = "Example:\n  watchword user job stop 1-5f0c2a9e7b3d4c61")]
     Stop(JobArgs),
-    /// Undo a job, skipping anything modified since it ran
+    /// Undo a job, skipping anything modified since it ran, or resume an interrupted undo
     #[command(after_help = "Example:\n  watchword user job undo 1-5f0c2a9e7b3d4c61")]
     Undo(JobArgs),
 }
@@ -95,10 +95,15 @@ pub(crate) fn run(command: JobCommand) -> Done {
         }
         JobCommand::Show(ShowJobArgs { job: JobArgs { id, node }, skip, format }) => {
             let job = node.call(ShowJob { id, query: JobRowFilter { outcome: None, skip } })?;
-            format.print(&job, rows)
+            format.print(&job, rows)?;
+            print_details(&job);
+            print_consequences(&job);
+            Ok(())
         }
         JobCommand::Start(StartJobArgs { job: JobArgs { id, node }, update }) => {
-            print_line(&state(&node.call(StartJob { id, body: JobStart { update } })?))
+            let job = node.call(StartJob { id, body: JobStart { update } })?;
+            print_line(&state(&job))?;
+            if job.state == JobState::Stopped { check_complete(&job) } else { Ok(()) }
         }
         JobCommand::Stop(JobArgs { id, node }) => {
             print_line(&state(&node.call(StopJob { id, body: NoFields {} })?))
@@ -111,8 +116,10 @@ pub(crate) fn run(command: JobCommand) -> Done {
 fn undo(node: &Connection, id: String) -> Done {
     let job = wait(node, node.call(UndoJob { id, body: NoFields {} })?)?;
     for row in job.rows.iter().filter(|row| row.outcome == JobOutcome::Refused) {
-        print_note(&format!("skipped {}: {}", row.username, details(row)));
+        print_note(&format!("skipped {}: {}", row.username, details(&job, row)));
     }
+    print_severe_losses(&job);
+    print_consequences(&job);
     print_line(&state(&job))?;
     check_complete(&job)
 }
@@ -143,7 +150,8 @@ pub(super) fn carry_out(
     if preview.to_confirm > 0 {
         summary += &format!(", {} to confirm an earlier restriction", preview.to_confirm);
     }
-    preview.notes.iter().for_each(|note| print_note(note));
+    print_details(&preview);
+    print_consequences(&preview);
     if is_dry_run || count + preview.to_confirm == 0 {
         cancel()?;
         format.print(&preview, rows)?;
@@ -152,8 +160,9 @@ pub(super) fn carry_out(
     }
     for row in preview.rows.iter().filter(|row| row.outcome == JobOutcome::Refused) {
         let who = row.line.map_or_else(|| row.username.clone(), |line| format!("line {line}"));
-        print_note(&format!("would skip {who}: {}", details(row)));
+        print_note(&format!("would skip {who}: {}", details(&preview, row)));
     }
+    print_severe_losses(&preview);
     print_note(&summary);
     if let Err(declined) = confirm(count) {
         cancel()?;
@@ -162,6 +171,7 @@ pub(super) fn carry_out(
     let body = JobStart { update: preview.action.is_none() };
     let job = wait(node, node.call(StartJob { id: id.clone(), body })?)?;
     format.print(&job, rows)?;
+    job.warnings().iter().for_each(|warning| print_note(warning));
     let undo = if job.can_undo {
         format!("; to undo it, run: watchword user job undo {id}")
     } else {
@@ -171,10 +181,34 @@ pub(super) fn carry_out(
     check_complete(&job)
 }
 
+fn print_details(job: &JobView) {
+    for (label, value) in job.labelled_details() {
+        print_note(&format!("{label}: {value}"));
+    }
+}
+
+fn print_consequences(job: &JobView) {
+    job.notes.iter().chain(&job.warnings()).for_each(|note| print_note(note));
+    let Some(sending) = &job.sending else { return };
+    if job.state == JobState::Ready {
+        print_note(&sending.summary());
+    } else {
+        print_note("To follow its queued messages, run: watchword outbox");
+    }
+}
+
+fn print_severe_losses(job: &JobView) {
+    let rows = job.rows.iter().filter(|row| row.outcome != JobOutcome::Refused);
+    for row in rows.filter(|row| row.losses.is_severe()) {
+        print_note(&format!("{}: {}", row.username, job.losses_of(row).join(", ")));
+    }
+}
+
 fn check_complete(job: &JobView) -> Done {
     if job.state != JobState::Done {
+        let command = if job.is_undo { "undo" } else { "start" };
         return Err(Failure::new(format!(
-            "the job stopped; to resume it, run: watchword user job start {}",
+            "the job stopped; to resume it, run: watchword user job {command} {}",
             job.id
         )));
     }
@@ -209,14 +243,14 @@ fn rows(job: &JobView) -> Listing {
             row.line.map(|line| line.to_string()).unwrap_or_default(),
             row.username.clone(),
             row.outcome.to_string(),
-            details(row),
+            details(job, row),
         ]);
     }
     table
 }
 
 /// What the row changes about an existing user, and what it leaves out.
-fn details(row: &JobRow) -> String {
+fn details(job: &JobView, row: &JobRow) -> String {
     let mut details = Vec::new();
     if row.outcome != JobOutcome::Added {
         for JobField { name, value, before } in &row.fields {
@@ -226,6 +260,7 @@ fn details(row: &JobRow) -> String {
             });
         }
     }
+    details.extend(job.losses_of(row));
     details.extend(row.reason.clone());
     details.join(", ")
 }

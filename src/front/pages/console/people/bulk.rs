@@ -2,8 +2,8 @@
 
 use axum::routing::post;
 use watchword_api::{
-    BulkAction, BulkOptions, BulkSpec, EditUser, JobStart, ListApplications, MethodType,
-    NO_END_DATE, PrepareBulkAction, StartJob,
+    BulkAction, BulkOptions, BulkSpec, EditUser, JobLosses, JobStart, JobState, JobView,
+    ListApplications, MethodType, NO_END_DATE, PrepareBulkAction, StartJob,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -153,11 +153,19 @@ async fn prepare(cx: &ConsoleRequest, mut body: BulkSpec) -> PageResult {
     body.options = options(cx.form(), body.action)?;
     let prepared = cx.call(PrepareBulkAction { body }).await?;
     let page = job::page_of(&prepared.id);
-    if is_for_all || !is_routine || prepared.counts.refused > 0 {
+    if is_for_all || !is_routine || needs_review(&prepared) {
         return Ok(cx.visitor.redirect(&page));
     }
     cx.call(StartJob { id: prepared.id, body: JobStart::default() }).await?;
     cx.done(&page, "")
+}
+
+/// Whether the job skips somebody, costs money, or takes away what no undo gives back.
+fn needs_review(job: &JobView) -> bool {
+    job.state != JobState::Ready
+        || job.counts.refused > 0
+        || job.losses != JobLosses::default()
+        || job.sending.as_ref().is_some_and(|sending| sending.sms > 0)
 }
 
 fn options(form: &FormData, action: BulkAction) -> Result<BulkOptions, PageError> {

@@ -5,12 +5,13 @@
 use axum::extract::Path;
 use axum::routing::get;
 use watchword_api::{
-    JobStart, JobState, JobView, ListJobs, NoFields, ShowJob, StartJob, StopJob, UndoJob,
+    JobStart, JobState, JobView, ListJobs, NoFields, ShowJob, ShowOutbox, StartJob, StopJob,
+    UndoJob,
 };
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, Cell, Live, ProgressBar, Stack, Table, Text, Tone, View, sentence,
+    Action, Actions, Card, Cell, Facts, Live, ProgressBar, Stack, Table, Text, Tone, View, sentence,
 };
 use crate::console::people::{job_rows, job_words};
 use crate::console::shared::request::ConsoleRequest;
@@ -29,7 +30,7 @@ pub(crate) fn routes() -> Vec<Route> {
     ]
 }
 
-pub(super) fn page_of(id: &str) -> String {
+pub(crate) fn page_of(id: &str) -> String {
     format!("{LIST}/named/{}", segment(id))
 }
 
@@ -124,11 +125,18 @@ fn status(cx: &ConsoleRequest, job: &JobView) -> Stack {
     let bar = job_words::progress(job).filter(|_| job.state != JobState::Done).map(|label| {
         ProgressBar { label, percent: (job.done * 100).checked_div(job.total).unwrap_or_default() }
     });
+    let details = job.labelled_details();
+    let warnings = job.warnings().into_iter().map(|warning| Text::notice(Tone::Warn, "", warning));
+    let outbox = Action::link("View outbox", "outbox");
+    let outbox = outbox.when(job.sending.is_some() && cx.may::<ShowOutbox>());
     let card = Card::new(job_words::headline(job))
         .with_all(bar)
         .with_all(job.problem.as_deref().map(|why| Text::notice(Tone::Bad, "", sentence(why))))
         .with_all(Some(job_words::explanation(job)).filter(|text| !text.is_empty()).map(Text::new))
-        .with(Actions::new(actions(job)));
+        .with_all((!details.is_empty()).then(|| Facts::new(details)))
+        .with_all(warnings)
+        .with_all(job_words::messages(job).map(Text::new))
+        .with(Actions::new(actions(job).into_iter().chain(outbox)));
     let notes = job.notes.iter().map(|note| Text::notice(Tone::Warn, "", sentence(note)));
     let has_rows = !job.state.is_active() && job.state != JobState::Cancelled;
     Stack::default().with(card).with_all(notes).with_all(has_rows.then(|| job_rows::card(cx, job)))

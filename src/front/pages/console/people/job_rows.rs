@@ -6,7 +6,7 @@ use watchword_import::ATTRIBUTE_PREFIX;
 use crate::console::component::{
     Action, Actions, Card, Cell, Table, Tone, capital, figure, sentence,
 };
-use crate::console::people::{job, person};
+use crate::console::people::{job, job_words, person};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::address;
 
@@ -66,9 +66,11 @@ fn table(job: &JobView) -> Table {
         };
         let has_page = is_stored || (job.action.is_some() && row.outcome != JobOutcome::Refused);
         let (tone, result) = word(job, row.outcome);
+        let remarks: Vec<_> = job.losses_of(row).into_iter().chain(row.reason.clone()).collect();
+        let remarks: Vec<_> = remarks.iter().map(|remark| sentence(remark)).collect();
         let mut cells = vec![
             name.to(has_page.then(|| person::page_of(&row.username))),
-            Cell::pill(tone, result).note(row.reason.as_deref().map(sentence).unwrap_or_default()),
+            Cell::pill(tone, result).note(remarks.join(" ")),
         ];
         cells.extend(
             columns.iter().map(|(name, _)| field(row, name).map(value).unwrap_or_default()),
@@ -120,6 +122,7 @@ fn word(job: &JobView, outcome: JobOutcome) -> (Tone, &'static str) {
         JobOutcome::Changed if is_preview => (Tone::Warn, "modified"),
         JobOutcome::Changed if job.is_undo => (Tone::Good, "undone"),
         JobOutcome::Changed if job.action.is_none() => (Tone::Good, "updated"),
+        JobOutcome::Changed if job_words::invites(job) => (Tone::Good, "queued"),
         JobOutcome::Changed => (Tone::Good, "completed"),
         JobOutcome::Added if is_preview => (Tone::Good, "new"),
         JobOutcome::Added => (Tone::Good, "added"),

@@ -44,6 +44,7 @@ pub(super) fn title(job: &JobView) -> String {
 
 pub(super) fn state(job: &JobView) -> (Tone, &'static str) {
     match job.state {
+        JobState::Preparing if job.action.is_some() => (Tone::Plain, "preparing preview"),
         JobState::Preparing => (Tone::Plain, "validating file"),
         JobState::Ready => (Tone::Warn, "not started"),
         JobState::Cancelled => (Tone::Plain, "cancelled"),
@@ -68,6 +69,7 @@ pub(super) fn progress(job: &JobView) -> Option<String> {
 pub(super) fn headline(job: &JobView) -> String {
     let JobCounts { added, changed, .. } = job.counts;
     match job.state {
+        JobState::Preparing if job.action.is_some() => "Preparing preview".to_owned(),
         JobState::Preparing => "Validating file".to_owned(),
         JobState::Ready if job.action.is_none() => "Preview: no changes made yet".to_owned(),
         JobState::Ready => format!("{}: {}?", title(job), headcount(job.total)),
@@ -77,6 +79,7 @@ pub(super) fn headline(job: &JobView) -> String {
         JobState::Stopped if job.is_undo => "Undo stopped".to_owned(),
         JobState::Stopped => "Stopped".to_owned(),
         JobState::Done if job.is_undo => format!("Undone for {}", headcount(changed)),
+        JobState::Done if invites(job) => format!("Invitations queued for {}", headcount(changed)),
         JobState::Done if job.action.is_some() => format!("Completed for {}", headcount(changed)),
         JobState::Done if changed == 0 => format!("{} added", headcount(added)),
         JobState::Done => format!("{} added, {} updated", headcount(added), figure(changed)),
@@ -99,6 +102,14 @@ pub(super) fn explanation(job: &JobView) -> String {
             (1, effect(action).to_owned()),
             (refused, format!("{left_out} will be skipped. See the list below for details.")),
             (unchanged, format!("No changes are needed for {}.", headcount(unchanged))),
+            (
+                job.to_confirm,
+                format!(
+                    "The action repeats an earlier decision for {}. Once it is applied, no undo \
+                     will reverse that.",
+                    headcount(job.to_confirm)
+                ),
+            ),
         ],
         (JobState::Ready, None) => vec![
             (
@@ -126,15 +137,38 @@ pub(super) fn explanation(job: &JobView) -> String {
     said.collect::<Vec<_>>().join(" ")
 }
 
+/// Whether its rows queue invitations.
+pub(super) fn invites(job: &JobView) -> bool {
+    matches!(job.action, Some(BulkAction::Invite | BulkAction::InviteAgain)) && !job.is_undo
+}
+
+/// What it sends. `None`: nothing.
+pub(super) fn messages(job: &JobView) -> Option<String> {
+    let sending = job.sending.as_ref()?;
+    if job.state != JobState::Ready {
+        return Some(
+            "Messages are queued in the outbox, which shows when they are sent.".to_owned(),
+        );
+    }
+    let mut text = sending.summary();
+    if sending.sms > 0 {
+        text += " Your provider may charge for each SMS.";
+    }
+    if job.counts.added > 0 {
+        text += " Only updated users get messages.";
+    }
+    Some(text)
+}
+
 pub(super) fn effect(action: BulkAction) -> &'static str {
     match action {
         BulkAction::Invite => {
-            "Each user receives an email with an enrolment link. Users with a pending \
+            "An email with an enrolment link is queued for each user. Users with a pending \
              invitation are skipped."
         }
         BulkAction::InviteAgain => {
-            "Each user receives an email with a new enrolment link. The previous link is \
-             revoked once the email is sent."
+            "An email with an enrolment link is queued for each user. An earlier link keeps \
+             working, unless the list says that it is replaced."
         }
         BulkAction::EndInvitation => {
             "Invitation links will stop working and no more reminders will be sent. This cannot \
@@ -190,7 +224,7 @@ pub(super) fn starts(job: &JobView) -> Vec<(String, &'static str)> {
         (Some(_), ..) if job.total > 0 => {
             vec![(format!("Apply to {}", headcount(job.total)), "start")]
         }
-        (None, 0, 0) if job.to_confirm > 0 => {
+        (_, 0, 0) if job.to_confirm > 0 => {
             vec![(format!("Apply to {}", headcount(job.to_confirm)), "start")]
         }
         (Some(_), ..) | (None, 0, 0) => Vec::new(),
@@ -211,13 +245,21 @@ pub(super) fn undoing(job: &JobView) -> String {
             added,
             format!(
                 "This deletes the {} added by the import. Users who were later modified or \
-                 invited, or who used a token, are kept. ",
+                 invited, or who used a token, are kept. Groups that it created are removed if they \
+                 are empty and unused. ",
                 headcount(added)
             ),
         ),
         (
             changed,
             format!("Changes will be reverted for {}. Later changes are kept.", headcount(changed)),
+        ),
+        (
+            job.losses.revoked_invitations,
+            format!(
+                " Invitations remain revoked for {}; send new ones afterwards.",
+                headcount(job.losses.revoked_invitations)
+            ),
         ),
     ];
     parts.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text).collect()
