@@ -32,6 +32,15 @@ use crate::{Admin, Dispatcher};
 
 const USUAL_PERIOD_MS: u64 = 7 * DAY_MS;
 
+/// What a review is for.
+#[derive(Clone)]
+enum Purpose {
+    Show,
+    /// To revert the changes with these numbers.
+    Revert(BTreeSet<u64>),
+    RevertAll,
+}
+
 /// A review that has read the log.
 struct Reviewed {
     state: State,
@@ -44,7 +53,8 @@ struct Reviewed {
 #[compiled_here]
 impl Handler<api::ReviewChanges> for Dispatcher {
     async fn handle(&self, caller: &Caller, op: api::ReviewChanges) -> Result<ReviewView> {
-        let reviewed = review(&caller.history, &caller.context.actor, &op.query, None).await?;
+        let reviewed =
+            review(&caller.history, &caller.context.actor, &op.query, Purpose::Show).await?;
         let Reviewed { state, suspect, period, findings, .. } = &reviewed;
         Ok(ReviewView {
             subject: subject(state, suspect),
@@ -65,20 +75,29 @@ impl Handler<api::ReviewChanges> for Dispatcher {
 impl Handler<api::RevertChanges> for Dispatcher {
     async fn handle(&self, caller: &Caller, op: api::RevertChanges) -> Result<Vec<RevertResult>> {
         let admin = &self.admin(caller);
-        let selected = BTreeSet::from_iter(op.body.changes);
-        if selected.is_empty() {
-            return Err(AdminError::field("changes", "select at least one change"));
-        }
+        let purpose = match (op.body.all, op.body.changes.is_empty()) {
+            (true, true) => Purpose::RevertAll,
+            (false, false) => Purpose::Revert(BTreeSet::from_iter(op.body.changes)),
+            (true, false) => return Err(AdminError::field("all", "specify either changes or all")),
+            (false, true) => {
+                return Err(AdminError::field("changes", "select at least one change"));
+            }
+        };
         let reviewing =
-            review(&admin.history, &admin.context.actor, &op.body.review, Some(selected.clone()));
+            review(&admin.history, &admin.context.actor, &op.body.review, purpose.clone());
         let Reviewed { state, mut findings, .. } = reviewing.await?;
-        if let Some(number) = selected.iter().find(|number| !findings.contains_key(number)) {
-            return Err(AdminError::field(
-                "changes",
-                format!("audit log entry {number} is not part of this review"),
-            ));
+        if let Purpose::Revert(selected) = &purpose {
+            if let Some(number) = selected.iter().find(|number| !findings.contains_key(number)) {
+                return Err(AdminError::field(
+                    "changes",
+                    format!("audit log entry {number} is not part of this review"),
+                ));
+            }
+            findings.retain(|number, _| selected.contains(number));
+        } else {
+            // One that would be refused stays, so that the result names it.
+            findings.retain(|_, finding| !outcome(finding).is_ok_and(|events| events.is_empty()));
         }
-        findings.retain(|number, _| selected.contains(number));
         let mut results = Vec::new();
         for (number, finding) in findings.into_iter().rev() {
             let ReviewedChange { entry, revert, mut refusal, next_steps, .. } =
@@ -123,19 +142,18 @@ impl Admin {
     }
 }
 
-/// Reviews for `reviewer`, who will revert the `selected` changes. `None`: all of them.
 async fn review(
     history: &NodeHistory,
     reviewer: &Actor,
     query: &ReviewQuery,
-    selected: Option<BTreeSet<u64>>,
+    purpose: Purpose,
 ) -> Result<Reviewed> {
     let cluster = history.replica.cluster.clone();
     let state = history.replica.with_data_key(cluster.read_archived().await?)?;
     // What depends on a change may concern any user.
     state.check_permission(reviewer, Permission::SeeChanges, None)?;
     // The results of a revert name no sign-ins.
-    if selected.is_none() {
+    if matches!(purpose, Purpose::Show) {
         state.check_permission(reviewer, Permission::SeeLogins, None)?;
     }
     let suspect = suspect(&state, query)?;
@@ -156,6 +174,9 @@ async fn review(
     let reviewer = reviewer.clone();
     let reviewing = off_thread(move || {
         let mut review = Review::new(suspect.clone(), period.clone());
+        if matches!(purpose, Purpose::RevertAll) {
+            review = review.unlimited();
+        }
         let is_wanted =
             |login: &LoginPreview<'_>| login.is_accepted() && login.time >= period.start;
         cluster.visit_some_history(
@@ -169,7 +190,10 @@ async fn review(
             },
         )?;
         let is_cut_short = review.is_cut_short();
-        let is_selected = |number| selected.as_ref().is_none_or(|all| all.contains(&number));
+        let is_selected = |number| match &purpose {
+            Purpose::Revert(selected) => selected.contains(&number),
+            Purpose::Show | Purpose::RevertAll => true,
+        };
         let findings = review.finish(&state, &reviewer, is_selected);
         Ok(Reviewed { state, suspect, period, findings, is_cut_short })
     });
@@ -237,7 +261,7 @@ fn warnings(Reviewed { state, suspect, period, findings, is_cut_short }: &Review
             format!("The sign-in log has no data before {}, so some dependencies may be missing.", rfc3339(since))
         }),
         is_cut_short.then(|| {
-            format!("Only the first {REVIEWED_CHANGES_MAX} changes are shown. Review the later ones with a later start first.")
+            format!("Only the first {REVIEWED_CHANGES_MAX} changes are shown. `watchword audit review --revert all` also reverts the later ones.")
         }),
     ];
     warnings.into_iter().flatten().collect()

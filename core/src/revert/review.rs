@@ -61,6 +61,7 @@ pub struct Review {
     sign_ins: BTreeMap<u64, u64>,
     sources: SuspectSources,
     secrets: SuspectSecrets,
+    findings_max: usize,
     is_cut_short: bool,
 }
 
@@ -125,8 +126,16 @@ impl Review {
             sign_ins: BTreeMap::new(),
             sources: SuspectSources::default(),
             secrets: SuspectSecrets::default(),
+            findings_max: REVIEWED_CHANGES_MAX,
             is_cut_short: false,
         }
+    }
+
+    /// Holds any number of changes. They cannot be reverted in portions, because each portion would take the
+    /// later ones for somebody else's.
+    #[must_use]
+    pub fn unlimited(self) -> Self {
+        Self { findings_max: usize::MAX, ..self }
     }
 
     /// Whether there were more changes than one review can hold.
@@ -199,7 +208,7 @@ impl Review {
         } else {
             self.origin_of(&event).or_else(|| self.sources.origin_of(state, &event))
         };
-        let has_room = self.findings.len() < REVIEWED_CHANGES_MAX;
+        let has_room = self.findings.len() < self.findings_max;
         if !(is_own || depends_on.is_some()) || !has_room {
             self.is_cut_short |= is_own || depends_on.is_some();
             return self.see_other_change(&event, reverts);

@@ -151,8 +151,11 @@ state_words! {
 pub struct RevertSpec {
     /// The review.
     pub review: ReviewQuery,
-    /// The numbers of their audit log entries.
+    /// The numbers of their audit log entries, up to 10,000.
     pub changes: Vec<u64>,
+    /// With an empty list of `changes`: all that are still in effect, even if there are more than a review shows.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub all: bool,
 }
 
 /// The revert of one change.

@@ -8,11 +8,16 @@ use serde_json::Value;
 
 use crate::operation::operations;
 use crate::state_word::state_words;
-use crate::wire::Json;
+use crate::wire::{Json, WholeConfiguration};
 use crate::{DryRun, FieldView};
 
 /// In place of a secret in a [`Configuration`]: the one that is stored.
 pub const STORED_SECRET: &str = watchword_core::history::secret::HIDDEN;
+
+/// The largest configuration file, in bytes. The cluster's limit of 100,000 groups takes a tenth of it.
+pub const CONFIGURATION_BYTES_MAX: usize = 128 * 1024 * 1024;
+/// The bytes of all files and variables that such a file refers to.
+pub const REFERENCED_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// For each section, such as `applications`, its records by name. A record has the fields of the
 /// operation that adds it.
@@ -34,7 +39,7 @@ operations! {
         influence: Everybody,
         slow: true,
         query: DryRun,
-        body: Json<ConfigurationSpec>,
+        body: WholeConfiguration<ConfigurationSpec>,
         answer: Json<ConfigurationPlan>,
     }
 }

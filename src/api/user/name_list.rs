@@ -27,7 +27,8 @@ operations! {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NameList {
-    /// Up to 5,000 lines, each about one user. Only the first column counts. A header and blank lines may be among them.
+    /// Up to 5,000 lines: one user on each, the rows of a table, or the recipients of an email. Without a header,
+    /// the first column names the user.
     pub lines: Vec<String>,
 }
 
@@ -36,10 +37,13 @@ pub struct NameList {
 pub struct UserMatches {
     /// The users, each once, in the order of the list.
     pub users: Vec<UserView>,
-    /// The lines that match nobody, or several users.
+    /// The lines that match nobody, or could mean several users.
     pub unmatched: Vec<UnmatchedLine>,
-    /// The first line, if it was taken for a header.
+    /// The line that was taken for a header.
     pub header: Option<String>,
+    /// The lines above the header, which name nobody and were skipped.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub titles: Vec<String>,
 }
 
 /// A line that names no single user.
@@ -47,7 +51,7 @@ pub struct UserMatches {
 pub struct UnmatchedLine {
     /// Its number, from 1.
     pub line: u64,
-    /// Its text.
+    /// Its text, or one of the recipients in it.
     pub text: String,
     /// Why.
     pub reason: String,

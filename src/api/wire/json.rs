@@ -23,6 +23,16 @@ pub fn read_json<T: DeserializeOwned + JsonSchema>(text: &[u8]) -> Result<T, Inv
     decode(text)
 }
 
+/// Reads a body with a whole configuration. Its records stay trees, so only the body itself can be an array in
+/// place of an object.
+pub(super) fn read_configuration<T: DeserializeOwned>(text: &[u8]) -> Result<T, InvalidRequest> {
+    limit::check_configuration(text)?;
+    if text.trim_ascii_start().starts_with(b"[") {
+        return Err(invalid("expected an object, found an array", String::new()));
+    }
+    decode(text)
+}
+
 /// Reads a text that has passed [`limit::check`].
 pub(super) fn decode<T: DeserializeOwned>(text: &[u8]) -> Result<T, InvalidRequest> {
     let (mut reader, mut unread) =

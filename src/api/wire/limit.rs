@@ -20,32 +20,61 @@ const ITEMS_MAX: usize = 5_000;
 const TEXT_BYTES_MAX: usize = 64 * 1024;
 /// Bytes of a text that holds a file.
 const FILE_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Values in one body.
-const VALUES_MAX: usize = 500_000;
-/// Objects in one body. Each takes some 600 bytes where the body is read as a tree.
-const OBJECTS_MAX: usize = 2 * IMPORT_FILES_MAX;
-/// The field whose object has the settings, by their keys.
+/// Bytes of a line of a list, which may hold all recipients of an email.
+const LINE_BYTES_MAX: usize = 512 * 1024;
+/// Bytes of the name of a record in a configuration. That of an API key has two parts.
+const RECORD_NAME_BYTES_MAX: usize = 1_000;
+/// The field whose object has the settings, by their keys. As a list, it has the changes of a review.
 const SETTINGS: &str = "changes";
+/// The field that has the sections of a configuration.
+const CONFIGURATION: &str = "configuration";
+
+/// The limits of a body as a whole.
+#[derive(Clone, Copy)]
+struct Totals {
+    values: usize,
+    /// Each takes some 600 bytes where the body is read as a tree.
+    objects: usize,
+    has_configuration: bool,
+}
+
+const REQUEST: Totals =
+    Totals { values: 500_000, objects: 2 * IMPORT_FILES_MAX, has_configuration: false };
+/// Each group may have a link and all its roles, and each application its reply rules and networks.
+const WHOLE_CONFIGURATION: Totals = Totals {
+    values: max::GROUPS_MAX * 40 + max::CLIENTS_MAX * max::DENIED_NETWORKS_MAX,
+    objects: max::GROUPS_MAX * (2 + max::GRANTS_MAX) + max::CLIENTS_MAX * 100,
+    has_configuration: true,
+};
 
 /// Checks the lengths in a body. Whether it is JSON at all is for its reader to say.
 pub(super) fn check(body: &[u8]) -> Result<(), InvalidRequest> {
+    check_within(body, REQUEST)
+}
+
+/// The same for a body with a configuration, whose sections are as long as the cluster allows.
+pub(super) fn check_configuration(body: &[u8]) -> Result<(), InvalidRequest> {
+    check_within(body, WHOLE_CONFIGURATION)
+}
+
+fn check_within(body: &[u8], totals: Totals) -> Result<(), InvalidRequest> {
     // Each item takes two bytes at least.
     if body.len() <= 2 * BATCH_ROWS_MAX {
         return Ok(());
     }
     let progress = Progress::default();
-    let value = Value { field: "rows", progress: &progress };
+    let value = Value { field: "rows", is_configuration: false, totals, progress: &progress };
     drop(value.deserialize(&mut serde_json::Deserializer::from_slice(body)));
     progress.excess.into_inner().map_or(Ok(()), Err)
 }
 
-/// How many items the list in `field` may have, as the refusal says it.
-fn items_allowed(field: &str) -> usize {
-    match field {
-        "aliases" | "add" | "remove" => max::USER_NAMES_MAX,
-        "groups" => max::MEMBERSHIPS_MAX,
-        "addresses" | "names" => max::CLIENT_ADDRESSES_MAX,
-        "authorities" | "fingerprints" | "through" => max::TRUSTED_MAX,
+/// How many items the list in `field` may have. `None`: that depends on the request, as for `groups`, or the list
+/// has no limit of its own.
+fn items_allowed(field: &str) -> Option<usize> {
+    Some(match field {
+        "aliases" => max::USER_NAMES_MAX,
+        "addresses" => max::CLIENT_ADDRESSES_MAX,
+        "fingerprints" | "through" => max::TRUSTED_MAX,
         "servers" => max::DIRECTORY_SERVERS_MAX,
         "trusted_networks" => max::TRUSTED_NETWORKS_MAX,
         "denied_networks" => max::DENIED_NETWORKS_MAX,
@@ -57,10 +86,10 @@ fn items_allowed(field: &str) -> usize {
         "services" => max::PUSH_SERVICES_MAX,
         "replaces" => max::USER_DEVICES_MAX,
         "files" => IMPORT_FILES_MAX,
-        "lines" | "users" => crate::LISTED_NAMES_MAX.max(ITEMS_MAX),
-        SETTINGS => max::SETTING_CHANGES_MAX,
-        _ => ITEMS_MAX,
-    }
+        "lines" | "users" => crate::LISTED_NAMES_MAX,
+        SETTINGS => max::REVIEWED_CHANGES_MAX,
+        _ => return None,
+    })
 }
 
 /// From how many bytes on a text in `field` is refused here, and how many it may have.
@@ -69,6 +98,7 @@ fn bytes_allowed(field: &str) -> (usize, usize) {
         "wav" | "text" | "authorities" | "certificate" | "signing_certificates" | SETTINGS => {
             (FILE_BYTES_MAX, FILE_BYTES_MAX)
         }
+        "lines" => (LINE_BYTES_MAX, LINE_BYTES_MAX),
         "table" | "content" => (IMPORT_BYTES_MAX.div_ceil(3) * 4, IMPORT_BYTES_MAX.div_ceil(3) * 4),
         "username" | "aliases" | "add" | "remove" => (TEXT_BYTES_MAX, max::USER_NAME_BYTES_MAX),
         "name" | "full_name" | "mail" | "groups" | "label" | "serial" | "reason" | "remote"
@@ -88,6 +118,9 @@ struct Progress {
 #[derive(Clone, Copy)]
 struct Value<'a> {
     field: &'a str,
+    /// Whether it is a configuration or lies in one. There, a field may be the name of a record.
+    is_configuration: bool,
+    totals: Totals,
     progress: &'a Progress,
 }
 
@@ -105,12 +138,8 @@ impl Value<'_> {
         error
     }
 
-    fn refuse_items<T, E: Error>(self) -> Result<T, E> {
-        self.refuse(format!(
-            "{} exceeds the limit of {} items",
-            self.field,
-            items_allowed(self.field)
-        ))
+    fn refuse_items<T, E: Error>(self, limit: usize) -> Result<T, E> {
+        self.refuse(format!("{} exceeds the limit of {limit} items", self.field))
     }
 }
 
@@ -119,9 +148,10 @@ impl<'de> DeserializeSeed<'de> for Value<'_> {
 
     fn deserialize<D: Deserializer<'de>>(self, json: D) -> Result<(), D::Error> {
         self.progress.values.set(self.progress.values.get() + 1);
-        if self.progress.values.get() > VALUES_MAX {
+        let limit = self.totals.values;
+        if self.progress.values.get() > limit {
             return self.refuse(format!(
-                "the request body exceeds the limit of {VALUES_MAX} values; split it into \
+                "the request body exceeds the limit of {limit} values; split it into \
                  smaller requests"
             ));
         }
@@ -137,49 +167,69 @@ impl<'de> Visitor<'de> for Value<'_> {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<(), A::Error> {
-        let are_rows = self.field == "rows";
+        let are_rows = self.field == "rows" && !self.is_configuration;
         let item = Value { field: if are_rows { "row" } else { self.field }, ..self };
-        let items_max =
-            if are_rows { BATCH_ROWS_MAX } else { ITEMS_MAX.max(items_allowed(self.field)) };
+        let items_max = if are_rows {
+            BATCH_ROWS_MAX
+        } else {
+            ITEMS_MAX.max(items_allowed(self.field).unwrap_or(0))
+        };
         for at in 0..=items_max {
             let next = list.next_element_seed(item);
             if next.map_err(|error| self.within(&at.to_string(), error))?.is_none() {
                 return Ok(());
             }
         }
-        match are_rows {
-            true => self.refuse(format!("the request exceeds the limit of {BATCH_ROWS_MAX} rows")),
-            false => self.refuse_items(),
+        if are_rows {
+            return self.refuse(format!("the request exceeds the limit of {BATCH_ROWS_MAX} rows"));
+        }
+        match items_allowed(self.field) {
+            Some(limit) => self.refuse_items(limit),
+            None => self.refuse(format!(
+                "{} exceeds the limit of {ITEMS_MAX} items for any list in a request",
+                self.field
+            )),
         }
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut object: A) -> Result<(), A::Error> {
         self.progress.objects.set(self.progress.objects.get() + 1);
-        if self.progress.objects.get() > OBJECTS_MAX {
+        let limit = self.totals.objects;
+        if self.progress.objects.get() > limit {
             return self.refuse(format!(
-                "the request body exceeds the limit of {OBJECTS_MAX} objects; split it into \
+                "the request body exceeds the limit of {limit} objects; split it into \
                  smaller requests"
             ));
         }
-        let are_settings = [SETTINGS, "settings"].contains(&self.field);
-        for _ in 0..=ITEMS_MAX {
+        let are_settings = [SETTINGS, "settings"].contains(&self.field) && !self.is_configuration;
+        let (fields_max, limit) = if self.is_configuration {
+            (self.totals.values, RECORD_NAME_BYTES_MAX)
+        } else {
+            (ITEMS_MAX, max::TEXT_BYTES_MAX)
+        };
+        for _ in 0..=fields_max {
             let Some(name) = object.next_key::<String>()? else { return Ok(()) };
-            if name.len() > max::TEXT_BYTES_MAX {
-                let limit = max::TEXT_BYTES_MAX;
+            if name.len() > limit {
                 return self.refuse(format!("a field name exceeds the limit of {limit} bytes"));
             }
             let field = if are_settings { SETTINGS } else { name.as_str() };
-            let value = Value { field, progress: self.progress };
+            let is_configuration =
+                self.is_configuration || self.totals.has_configuration && name == CONFIGURATION;
+            let value = Value { field, is_configuration, ..self };
             object.next_value_seed(value).map_err(|error| self.within(&name, error))?;
         }
         match are_settings {
-            true => self.refuse_items(),
-            false => self.refuse(format!("an object exceeds the limit of {ITEMS_MAX} fields")),
+            true => self.refuse_items(max::SETTING_CHANGES_MAX),
+            false => self.refuse(format!("an object exceeds the limit of {fields_max} fields")),
         }
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<(), E> {
-        let (refused_above, allowed) = bytes_allowed(self.field);
+        let (refused_above, allowed) = if self.is_configuration {
+            (FILE_BYTES_MAX, FILE_BYTES_MAX)
+        } else {
+            bytes_allowed(self.field)
+        };
         if text.len() > refused_above {
             return self
                 .refuse(format!("a value in {} exceeds the limit of {allowed} bytes", self.field));
@@ -214,7 +264,10 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::{AddUser, ImportUsers, Operation, RequestParts, Visit, visit_all};
+    use crate::{
+        AddUser, ApplyConfiguration, EditSettings, ImportUsers, Operation, RequestParts,
+        RevertChanges, Visit, visit_all,
+    };
 
     fn refusal<O: Operation>(body: &str) -> Option<(String, String)> {
         let path = ["user", "name", "id", "entry", "site"].map(|name| (name, "1"));
@@ -249,6 +302,40 @@ mod tests {
         let rows = json!([{ "user": { "username": "jo", "groups": groups } }]).to_string();
         let expected = said("a value in groups exceeds the limit of 256 bytes", "/0/user/groups/1");
         assert_eq!(refusal::<ImportUsers>(&rows), expected);
+    }
+
+    #[test]
+    fn changes_to_revert_and_changes_of_settings_have_their_own_limits() {
+        let revert = |count| json!({ "review": {}, "changes": vec![1; count] }).to_string();
+        assert_eq!(refusal::<RevertChanges>(&revert(max::REVIEWED_CHANGES_MAX)), None);
+        assert_eq!(
+            refusal::<RevertChanges>(&revert(max::REVIEWED_CHANGES_MAX + 1)),
+            said("changes exceeds the limit of 10000 items", "/changes")
+        );
+        let settings = json!({ "changes": records(ITEMS_MAX + 1, &json!("1")) }).to_string();
+        assert_eq!(
+            refusal::<EditSettings>(&settings),
+            said("changes exceeds the limit of 256 items", "/changes")
+        );
+    }
+
+    fn records(count: usize, record: &serde_json::Value) -> serde_json::Value {
+        (0..count).map(|number| (number.to_string(), record.clone())).collect()
+    }
+
+    #[test]
+    fn only_a_configuration_may_be_as_large_as_a_cluster() {
+        let group = json!({ "id": "0", "link": { "source": "a", "group": "b" } });
+        let configuration = json!({
+            "groups": records(max::GROUPS_MAX, &group),
+            "applications": records(max::CLIENTS_MAX, &json!({})),
+            "keys": { "a".repeat(2 * max::TEXT_BYTES_MAX + 1): {} },
+        });
+        let body = json!({ "configuration": configuration }).to_string();
+        assert_eq!(refusal::<ApplyConfiguration>(&body), None);
+        assert!(
+            refusal::<AddUser>(&body).is_some_and(|(reason, _)| reason.contains("5000 fields"))
+        );
     }
 
     #[test]

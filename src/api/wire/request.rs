@@ -12,8 +12,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::json::read_json;
-use super::{JSON, Json};
+use super::json::{read_configuration, read_json};
+use super::{JSON, Json, WholeConfiguration};
 use crate::openapi::OperationEntry;
 use crate::{Declaration, ProblemCode, SDK_PATH};
 
@@ -109,6 +109,22 @@ impl<T: Serialize + DeserializeOwned + JsonSchema> BodyFormat for Json<T> {
 
     fn describe(entry: &mut OperationEntry<'_>) {
         entry.body::<T>("");
+    }
+}
+
+impl<T: Serialize + DeserializeOwned + JsonSchema> BodyFormat for WholeConfiguration<T> {
+    type Value = T;
+
+    fn write(value: &T) -> serde_json::Result<Vec<u8>> {
+        Json::write(value)
+    }
+
+    fn read(body: &[u8]) -> Result<T, InvalidRequest> {
+        read_configuration(body)
+    }
+
+    fn describe(entry: &mut OperationEntry<'_>) {
+        Json::<T>::describe(entry);
     }
 }
 

@@ -55,8 +55,13 @@ pub fn read_file(path: &Path) -> io::Result<Vec<u8>> {
 
 /// Reads a text file, with LF as the only line end.
 pub fn read_text(path: &Path) -> Result<String, Failure> {
+    read_long_text(path, FILE_BYTES_MAX)
+}
+
+/// The same for a kind of file that has a limit of its own.
+pub(crate) fn read_long_text(path: &Path, bytes_max: u64) -> Result<String, Failure> {
     let failed = |error| Failure::new(format!("cannot read {}: {error}", path.display()));
-    let file = Limited::open(path, FILE_BYTES_MAX).map_err(failed)?;
+    let file = Limited::open(path, bytes_max).map_err(failed)?;
     let mut lines = Lines::new(file, usual_pages());
     let text = lines.rest().map_err(failed)?;
     note_code_page(path, lines.code_page());

@@ -9,7 +9,7 @@ use super::token::unnamed;
 use super::{Known, RowError, SEPARATORS};
 
 /// How many lines may stand above the names of the columns.
-const TITLE_LINES_MAX: usize = 20;
+pub(super) const TITLE_LINES_MAX: usize = 20;
 /// The same with the blank ones.
 const LINES_ABOVE_MAX: u64 = 1_000;
 /// Columns that have a name. Spreadsheets may add thousands of empty ones.

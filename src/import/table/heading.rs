@@ -118,7 +118,7 @@ impl Heading {
 /// Letters and digits alone, in lower case: `User Name`, `user_name` and `username` are the same.
 /// Text in parentheses only explains the name. Separators stay: where one is within a name, another
 /// one separates the columns.
-fn folded(name: &str) -> String {
+pub(super) fn folded(name: &str) -> String {
     // In Active Directory, this is a number of the country, and none that a phone has.
     if name == "countryCode" {
         return "isocountry".to_owned();

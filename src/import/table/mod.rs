@@ -16,6 +16,7 @@ mod heading;
 pub(crate) mod headless;
 #[cfg(test)]
 mod limit_tests;
+pub(crate) mod list;
 mod password;
 mod person;
 mod record;

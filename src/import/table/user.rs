@@ -51,7 +51,7 @@ pub(super) const NAME: &[Column] = &[Column(
         "utente",
     ],
 )];
-const PERSON: &[Column] = &[
+pub(super) const PERSON: &[Column] = &[
     Column("full_name", &["fullname", "displayname", "name", "cn", "anzeigename"]),
     Column("first_name", &["firstname", "givenname", "forename", "vorname", "prénom", "prenom"]),
     Column(

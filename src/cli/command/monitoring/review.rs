@@ -135,48 +135,57 @@ fn listing(review: &ReviewView) -> Listing {
 }
 
 fn revert(args: &ReviewArgs, node: &Connection, review: ReviewQuery) -> Done {
-    let changes = if args.revert == ["all"] {
-        let found = node.call(ReviewChanges { query: review.clone() })?;
-        found.warnings.iter().for_each(|warning| print_note(warning));
-        // One that would be refused is tried, too, so that the result names it.
-        let open = found
-            .changes
-            .iter()
-            .filter(|it| it.status == ChangeStatus::InEffect || it.refusal.is_some());
-        open.map(|change| change.entry.number).collect()
-    } else {
-        let number = |text: &String| {
-            text.trim().parse().map_err(|_| {
-                Failure::new(format!("invalid entry number {text:?}; use numbers or `all`"))
-            })
-        };
-        args.revert.iter().map(number).collect::<Result<Vec<u64>, _>>()?
-    };
-    if changes.is_empty() {
-        return args.format.print(&Vec::<RevertResult>::new(), |none| results(none));
+    let all = args.revert == ["all"];
+    let changes = if all { Vec::new() } else { entry_numbers(&args.revert)? };
+    if all {
+        print_warnings(&node.call(ReviewChanges { query: review.clone() })?);
     }
-    let body = RevertSpec { review, changes };
+    let body = RevertSpec { review, changes, all };
     let call = |dry_run| node.call(RevertChanges { query: DryRun { dry_run }, body: body.clone() });
     if args.dry_run || can_ask() && !args.yes.is_given() {
-        args.format.print(&call(true)?, |all| results(all))?;
+        let planned = call(true)?;
+        args.format.print(&planned, |all| results(all))?;
         if args.dry_run {
             print_note("dry run: nothing was reverted");
+        }
+        if args.dry_run || planned.is_empty() {
             return Ok(());
         }
-        args.yes
-            .confirm_reversible(&format!("Revert {}?", counted(body.changes.len(), "change")))?;
+        args.yes.confirm_reversible(&format!("Revert {}?", counted(planned.len(), "change")))?;
     }
     let done = call(false)?;
     args.format.print(&done, |all| results(all))?;
-    match done.iter().filter(|result| result.refusal.is_some()).count() {
-        0 => {
-            print_note(&format!("{} reverted", counted(done.len(), "change")));
-            Ok(())
-        }
-        refused => Err(Failure::new(format!(
-            "{refused} of {} could not be reverted",
-            counted(done.len(), "change")
-        ))),
+    let total = counted(done.len(), "change");
+    let refused = done.iter().filter(|result| result.refusal.is_some()).count();
+    if refused > 0 {
+        return Err(Failure::new(format!("{refused} of {total} could not be reverted")));
+    }
+    print_note(&format!("{total} reverted"));
+    // A long revert gives an account that still works the time for further changes.
+    let left = if all && !done.is_empty() { call(true)?.len() } else { 0 };
+    if left > 0 {
+        let left = counted(left, "change");
+        return Err(Failure::new(format!("{left} still in effect; run the command again")));
+    }
+    Ok(())
+}
+
+fn entry_numbers(texts: &[String]) -> Result<Vec<u64>, Failure> {
+    let number = |text: &String| {
+        text.trim().parse().map_err(|_| {
+            Failure::new(format!("invalid entry number {text:?}; use numbers or `all`"))
+        })
+    };
+    texts.iter().map(number).collect()
+}
+
+/// Prints what a revert of all changes does not cover.
+fn print_warnings(review: &ReviewView) {
+    review.warnings.iter().for_each(|warning| print_note(warning));
+    let manual = review.changes.iter().filter(|change| !change.next_steps.is_empty()).count();
+    if manual > 0 {
+        let manual = counted(manual, "change");
+        print_note(&format!("{manual} with a manual step; run without --revert to list them"));
     }
 }
 

@@ -22,8 +22,8 @@ use futures::future::BoxFuture;
 use tower_service::Service;
 use watchword_admin::Admin;
 use watchword_api::{
-    Audience, Declaration, ImportTokenFiles, OpenApiVersion, Operation, PrepareImport, SDK_PATH,
-    openapi,
+    ApplyConfiguration, Audience, CONFIGURATION_BYTES_MAX, Declaration, ImportTokenFiles,
+    OpenApiVersion, Operation, PrepareImport, REFERENCED_BYTES_MAX, SDK_PATH, openapi,
 };
 use watchword_base::sender::Sender;
 
@@ -39,6 +39,11 @@ const BODIES: BodyLimits =
 const IMPORT_BODIES: BodyLimits =
     BodyLimits { bytes_max: watchword_api::IMPORT_BYTES_MAX / 2 * 3, ..BODIES };
 const IMPORTS: [Declaration; 2] = [PrepareImport::DECLARATION, ImportTokenFiles::DECLARATION];
+/// The body with a configuration file and all that it refers to, with room for the punctuation of JSON.
+const CONFIGURATION_BODIES: BodyLimits = BodyLimits {
+    bytes_max: (CONFIGURATION_BYTES_MAX + REFERENCED_BYTES_MAX) / 3 * 4,
+    timeout: Some(Duration::from_secs(300)),
+};
 /// Bodies of everybody else.
 const OPEN_BODIES: BodyLimits =
     BodyLimits { bytes_max: 4_096, timeout: Some(Duration::from_secs(5)) };
@@ -167,12 +172,30 @@ async fn admit(
         Ok(()) if IMPORTS.iter().any(|import| import.path == request.uri().path()) => {
             IMPORT_BODIES.take(request, next).await
         }
+        Ok(()) if is_configuration(&request) => take_configuration(&admin, request, next).await,
         Ok(()) => BODIES.take(request, next).await,
         Err(error) => {
             discard(request).await;
             Err(error)
         }
     }
+}
+
+fn is_configuration(request: &Request) -> bool {
+    let Declaration { method, path, .. } = ApplyConfiguration::DECLARATION;
+    request.method() == method && request.uri().path() == path
+}
+
+/// Only somebody who may apply a configuration can make a node hold one.
+async fn take_configuration(admin: &Admin, request: Request, next: Next) -> ApiResult<Response> {
+    let (head, body) = request.into_parts();
+    let refusal = caller::authorize(admin, &head, &ApplyConfiguration::DECLARATION).await.err();
+    let request = Request::from_parts(head, body);
+    if let Some(error) = refusal {
+        discard(request).await;
+        return Err(error);
+    }
+    CONFIGURATION_BODIES.take(request, next).await
 }
 
 /// A page that loads nothing and runs nothing.

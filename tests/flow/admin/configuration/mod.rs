@@ -4,6 +4,7 @@ mod atomic;
 mod conflict;
 mod identity;
 mod round_trip;
+mod size;
 
 use std::time::Duration;
 

@@ -24,7 +24,7 @@ pub(super) async fn revert_all(at: &Scene) {
         let changes = review(at).await.changes.into_iter();
         changes.filter(|it| it.status == ChangeStatus::InEffect).map(|it| it.entry.number).collect()
     };
-    let body = RevertSpec { review: by_mallory(), changes: in_effect().await };
+    let body = RevertSpec { review: by_mallory(), changes: in_effect().await, all: false };
     for result in at.perform(api::RevertChanges { query: DryRun::default(), body }).await.done() {
         assert_eq!(result.refusal, None);
     }
@@ -62,7 +62,7 @@ fn review_follows_a_key_to_its_changes_and_sign_ins() {
 
         let revert = async |dry_run| {
             let changes = found.iter().map(|change| change.entry.number).collect();
-            let body = RevertSpec { review: by_mallory(), changes };
+            let body = RevertSpec { review: by_mallory(), changes, all: false };
             let results = at.perform(api::RevertChanges { query: DryRun { dry_run }, body }).await;
             results.done().into_iter().filter(|result| result.refusal.is_none()).count()
         };
@@ -106,5 +106,45 @@ fn console_previews_and_reverts_the_selected_change() {
         assert_says(&tab, "2 changes, 1 still in effect");
         assert_eq!(vpn.login("jo", "correct horse,000000").await, Rejected);
         at.perform_as(&key, api::ShowCaller {}).await.done();
+    });
+}
+
+/// Reverts by the word `all`, and returns how many changes that were.
+async fn revert_any_number(at: &Scene) -> usize {
+    let body = RevertSpec { review: by_mallory(), changes: Vec::new(), all: true };
+    let results = at.perform(api::RevertChanges { query: DryRun::default(), body }).await.done();
+    assert!(results.iter().all(|result| result.refusal.is_none()));
+    results.len()
+}
+
+#[test]
+fn all_reverts_what_is_in_effect_once() {
+    flow(async |at| {
+        let (vpn, _) = misuse(&at).await;
+        assert_eq!(revert_any_number(&at).await, 2);
+        assert_ne!(vpn.login("jo", "correct horse").await, Accepted);
+        assert_eq!(revert_any_number(&at).await, 0);
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn all_reverts_more_changes_than_a_review_shows() {
+    flow(async |at| {
+        at.user("jo").await;
+        at.user("ann").await;
+        let mallory = session(&at, "mallory", "owner").await;
+        let rename = async |user: &str, name: String| {
+            let body = api::UserEdit { full_name: Some(name), ..api::UserEdit::default() };
+            at.perform_as(&mallory, api::EditUser { user: user.to_owned(), body }).await.done();
+        };
+        // Jo's name changes on both sides of the limit, and Ann's only behind it.
+        for number in 0..=watchword_core::limits::REVIEWED_CHANGES_MAX {
+            rename("jo", format!("Jo {number}")).await;
+        }
+        rename("ann", "Somebody".to_owned()).await;
+        assert!(review(&at).await.warnings.iter().any(|it| it.contains("Only the first")));
+        assert_eq!(revert_any_number(&at).await, 2);
+        assert_eq!(at.view("jo").await.full_name + &at.view("ann").await.full_name, "");
     });
 }

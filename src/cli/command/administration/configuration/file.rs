@@ -7,12 +7,16 @@ use serde_json::{Map, Value};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 use watchword_api::{
-    Configuration, STORED_SECRET, Setting, SettingKind, picture_uri, without_secret,
+    CONFIGURATION_BYTES_MAX, Configuration, REFERENCED_BYTES_MAX, STORED_SECRET, Setting,
+    SettingKind, picture_uri, without_secret,
 };
 use watchword_base::invisible;
+use watchword_base::size_limit::MIB;
 
 use crate::Failure;
-use crate::terminal::input::{read_file, read_private_text, read_secret, read_text};
+use crate::terminal::input::{
+    read_file, read_long_text, read_private_text, read_secret, read_text,
+};
 
 const SETTINGS: &str = "settings";
 /// Longest name of a value, with those of its tables, in bytes. Each value keeps a copy.
@@ -21,6 +25,9 @@ const ERRORS_MAX: usize = 100;
 /// Fields that must be references, so that the file can be kept under version control.
 const SECRET_FIELDS: [&str; 4] = ["secret", "password", "token", "routing_key"];
 
+/// Tables of a source whose keys are an administrator's choice, and may be `file` or `token`.
+const FREE_KEYS: [&str; 3] = ["attributes", "user_attributes", "usernames"];
+
 /// A file that was read.
 pub(super) struct ConfigurationFile {
     path: PathBuf,
@@ -28,13 +35,15 @@ pub(super) struct ConfigurationFile {
     /// Where each value begins, by its section, its record and its fields.
     offsets: BTreeMap<Vec<String>, usize>,
     errors: Vec<Failure>,
+    /// The size of the files and variables that were read for its references.
+    referenced_bytes: u64,
     /// Whether secrets must be references.
     refuses_secrets: bool,
 }
 
 impl ConfigurationFile {
     pub(super) fn read(path: &Path) -> Result<(Self, Configuration), Failure> {
-        let text = read_text(path)?;
+        let text = read_long_text(path, CONFIGURATION_BYTES_MAX as u64)?;
         let mut file = Self::new(path, &text);
         let root = file.parse(&text)?;
         let mut configuration = Configuration::new();
@@ -68,6 +77,7 @@ impl ConfigurationFile {
             text: text.to_owned(),
             offsets: BTreeMap::new(),
             errors: Vec::new(),
+            referenced_bytes: 0,
             refuses_secrets: true,
         }
     }
@@ -177,8 +187,16 @@ impl ConfigurationFile {
                     .map(|(at, it)| self.convert(below(at.to_string()), it.span().start, it));
                 Ok(items.collect::<Result<_, _>>()?)
             }
-            DeValue::Table(table) => match Reference::of(table) {
-                Some(reference) => self.resolve(&path, reference).map(Value::from),
+            DeValue::Table(table) => match Reference::of(table).filter(|_| !has_free_keys(&path)) {
+                // Further errors would not be shown, and each may have read a large file.
+                Some(_) if self.errors.len() >= ERRORS_MAX => Ok(Value::Null),
+                Some(reference) => {
+                    let resolved = self.resolve(&path, reference);
+                    if let Ok(text) = &resolved {
+                        self.count_reference(reference, text, offset)?;
+                    }
+                    resolved.map(Value::from)
+                }
                 None => {
                     let mut fields = Map::new();
                     for (key, value) in table {
@@ -203,14 +221,40 @@ impl ConfigurationFile {
         Ok(converted)
     }
 
+    /// Adds a reference that was resolved to `text` to the total.
+    fn count_reference(
+        &mut self,
+        reference: Reference<'_>,
+        text: &str,
+        offset: usize,
+    ) -> Result<(), Failure> {
+        // Of a secret file, all is read and only one line is kept.
+        let file = match reference {
+            Reference::File(name) => std::fs::metadata(self.beside(name)).ok(),
+            Reference::Variable(_) | Reference::Keep => None,
+        };
+        self.referenced_bytes += file.map_or(0, |file| file.len()).max(text.len() as u64);
+        if self.referenced_bytes <= REFERENCED_BYTES_MAX as u64 {
+            return Ok(());
+        }
+        let reason = format!(
+            "the referenced files and variables exceed the limit of {} MiB in total; check these \
+             references, or split the configuration into several files",
+            REFERENCED_BYTES_MAX as u64 / MIB
+        );
+        Err(self.failure(Some(offset), &reason))
+    }
+
+    fn beside(&self, name: &str) -> PathBuf {
+        self.path.with_file_name("").join(name)
+    }
+
     fn resolve(&self, path: &[String], reference: Reference<'_>) -> Result<String, String> {
         let text = match reference {
             Reference::Keep => STORED_SECRET.to_owned(),
             Reference::Variable(name) => std::env::var(name)
                 .map_err(|_| format!("environment variable {name} is not set"))?,
-            Reference::File(name) => {
-                read_referenced(path, &self.path.with_file_name("").join(name))?
-            }
+            Reference::File(name) => read_referenced(path, &self.beside(name))?,
         };
         match text.trim_end_matches(['\r', '\n']) {
             "" => Err("the referenced value is empty".to_owned()),
@@ -268,10 +312,15 @@ fn read_secret_or_key(file: &Path) -> Result<String, Failure> {
 fn is_secret(path: &[String], text: &str) -> bool {
     match (setting_at(path), path) {
         (Some(key), _) => without_secret(key, text) != text,
+        (None, [table @ .., _]) if has_free_keys(table) => false,
         (None, [_, _, .., table, field]) if table == "webhook" && field == "url" => true,
         (None, [_, _, .., field]) => SECRET_FIELDS.contains(&field.as_str()),
         (None, _) => false,
     }
+}
+
+fn has_free_keys(table: &[String]) -> bool {
+    matches!(table, [section, _, .., name] if section == "sources" && FREE_KEYS.contains(&name.as_str()))
 }
 
 fn setting_at(path: &[String]) -> Option<&str> {
@@ -322,6 +371,16 @@ mod tests {
     }
 
     #[test]
+    fn attribute_that_is_called_like_a_reference_or_a_secret_reads_back() {
+        for name in ["file", "env", "token"] {
+            let source = json!({ "user_attributes": { name: "extensionAttribute1" } });
+            let configuration = serde_json::from_value(json!({ "sources": { "corp": source } }));
+            let configuration: Configuration = configuration.expect("a configuration");
+            assert_eq!(read(&to_toml(&configuration).expect("TOML")), Ok(configuration));
+        }
+    }
+
+    #[test]
     fn a_setting_may_be_written_in_every_way_of_toml() {
         let directory = tempfile::tempdir().expect("a directory");
         let path = directory.path().join("settings.toml");
@@ -330,6 +389,16 @@ mod tests {
             let (_, found) = ConfigurationFile::read_settings(&path).expect(text);
             assert_eq!(json!(found), json!({ "settings": { "lockout.minutes": 45 } }), "{text}");
         }
+    }
+
+    #[test]
+    fn references_are_limited_together() {
+        let file = tempfile::NamedTempFile::new().expect("a file");
+        std::fs::write(&file, "a".repeat(4 * MIB as usize)).expect("written");
+        let record =
+            |number| format!("d{number}.ldap.authorities = [{{ file = {:?} }}]\n", file.path());
+        let text = format!("[directories]\n{}", (10..10_000).map(record).collect::<String>());
+        assert!(read(&text).is_err_and(|reason| reason.contains("limit of 64 MiB in total")));
     }
 
     #[test]

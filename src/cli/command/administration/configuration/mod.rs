@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use watchword_api::{
-    ApplyConfiguration, CallError, ConfigurationAction, ConfigurationPlan, ConfigurationRecord,
-    ConfigurationSpec, DryRun, ExportConfiguration, FieldView, ProblemKind,
+    ApplyConfiguration, CONFIGURATION_BYTES_MAX, CallError, ConfigurationAction, ConfigurationPlan,
+    ConfigurationRecord, ConfigurationSpec, DryRun, ExportConfiguration, FieldView, ProblemKind,
 };
 
 use self::file::ConfigurationFile;
@@ -101,7 +101,14 @@ pub fn run(command: ConfigCommand) -> Done {
                     "watchword: warning: you lack the permission to export: {sections}"
                 ));
             }
-            print_exactly(&export::to_toml(&exported.configuration)?)
+            let text = export::to_toml(&exported.configuration)?;
+            if text.len() >= CONFIGURATION_BYTES_MAX {
+                print_note(&format!(
+                    "watchword: warning: the export exceeds the limit of {CONFIGURATION_BYTES_MAX} \
+                     bytes for one file; split it before you apply it"
+                ));
+            }
+            print_exactly(&text)
         }
         ConfigCommand::Plan(args) => {
             let plan = plan(&args, Content::Sections)?;

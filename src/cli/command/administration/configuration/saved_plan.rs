@@ -3,10 +3,13 @@
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
-use watchword_api::ConfigurationPlan;
+use watchword_api::{CONFIGURATION_BYTES_MAX, ConfigurationPlan};
 
-use crate::terminal::input::read_text;
+use crate::terminal::input::read_long_text;
 use crate::{Done, Failure};
+
+/// A plan has each value before and after, with indented names around them.
+const PLAN_BYTES_MAX: u64 = 8 * CONFIGURATION_BYTES_MAX as u64;
 
 /// A plan, with the options that it was made with.
 #[derive(Serialize, Deserialize)]
@@ -18,7 +21,7 @@ pub(super) struct SavedPlan {
 
 impl SavedPlan {
     pub(super) fn read(path: &Path) -> Result<Self, Failure> {
-        serde_json::from_str(&read_text(path)?).map_err(|_| {
+        serde_json::from_str(&read_long_text(path, PLAN_BYTES_MAX)?).map_err(|_| {
             Failure::new(format!(
                 "{}: not a saved plan; create one with `plan --out`",
                 path.display()

@@ -75,8 +75,8 @@ pub struct BulkArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user match names.txt\n\n\
-    Only the first column counts. A header and blank lines are ignored. If a line matches nobody or several users, the \
-    exit status is 1.")]
+    The file can also be a table, or the recipients of an email. Without a header, the first column names the user. \
+    If a line matches nobody or could mean several users, the exit status is 1.")]
 pub struct MatchArgs {
     /// File with one username, email address or full name per line
     file: PathBuf,
@@ -98,10 +98,14 @@ fn matches(node: &Connection, file: &Path) -> Result<UserMatches, Failure> {
 }
 
 fn check_matched(found: &UserMatches) -> Done {
+    for title in &found.titles {
+        print_note(&format!("skipped the title: {title}"));
+    }
     for line in &found.unmatched {
         print_note(&format!("line {}: {}: {}", line.line, line.text, line.reason));
     }
-    match found.unmatched.len() {
+    // A line of recipients can be named several times.
+    match found.unmatched.chunk_by(|one, next| one.line == next.line).count() {
         0 => Ok(()),
         count => Err(Failure::new(format!("{} not matched", counted(count, "line")))),
     }

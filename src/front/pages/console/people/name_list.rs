@@ -19,8 +19,8 @@ pub(crate) fn routes() -> Vec<Route> {
 
 async fn paste(cx: ConsoleRequest) -> PageResult {
     let names = || {
-        let hint = "One user per line: a username, an email address or a full name. If you paste \
-                    several columns from a spreadsheet, only the first counts.";
+        let hint = "One username, email address or full name per line. You can also paste the \
+                    recipients of an email, or rows from a spreadsheet with their header.";
         let field = Field::lines("lines", "Users").hint(hint).required();
         Card::of(Form::new(&cx, "Find users", [field]).back("people"))
     };
@@ -40,7 +40,8 @@ fn unmatched(found: &UserMatches) -> Option<Card> {
     let row = |line: &UnmatchedLine| {
         vec![Cell::text(&line.text), Cell::number(line.line), Cell::text(sentence(&line.reason))]
     };
-    let count = found.unmatched.len() as u64;
+    // A line of recipients can have several rows.
+    let count = found.unmatched.chunk_by(|one, next| one.line == next.line).count() as u64;
     let title = format!("{} not matched", counted(count, "line", "lines"));
     let table = Table::new(&["Text", "Line", "Reason"], found.unmatched.iter().map(row));
     (count > 0).then(|| Card::new(title).with(table))
@@ -62,7 +63,9 @@ fn matched(cx: &ConsoleRequest, found: &UserMatches, groups: &KnownGroups) -> Ca
     let columns = ["Select", "Name", "Username", "Email", "Status"];
     let columns: Vec<_> = columns.into_iter().skip(usize::from(!may_act)).collect();
     let header = found.header.as_ref().map(|it| Text::quiet(format!("Skipped the header “{it}”.")));
+    let titles = found.titles.iter().map(|it| Text::quiet(format!("Skipped the title “{it}”.")));
     Card::new(format!("{} found", headcount(found.users.len() as u64)))
+        .with_all(titles)
         .with_all(header)
         .with_all(may_act.then(|| bulk::form_for_selection(cx, groups)))
         .with(Table::new(&columns, found.users.iter().map(row)).otherwise("No users found."))
