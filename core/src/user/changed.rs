@@ -9,6 +9,7 @@ use crate::persistent_map::{Change, OrdMap, changes};
 use crate::sha256::sha256;
 use crate::sparse::Sparse;
 use crate::state::State;
+use crate::sync::Standing;
 use crate::time::Timestamp;
 use crate::user::User;
 
@@ -62,8 +63,8 @@ impl People {
                     == (&after.name, &after.names, &after.profile, &after.devices)
                     && (before.enabled, &before.block, &before.bypass)
                         == (after.enabled, &after.block, &after.bypass)
-                    && (before.has_enrolled, before.password.is_some(), before.is_leaver())
-                        == (after.has_enrolled, after.password.is_some(), after.is_leaver())
+                    && before.has_enrolled == after.has_enrolled
+                    && secrets(before) == secrets(after)
                     && locks(before) == locks(after)
                     && closed_at(before) == closed_at(after)
                     && origin(before) == origin(after)
@@ -88,7 +89,13 @@ fn closed_at(user: &User) -> Option<Timestamp> {
     lockout.passwords.filter(|passwords| passwords.is_closed).map(|_| lockout.last_failure)
 }
 
-/// The user's source, and whether there is a local password.
-fn origin(user: &User) -> (Option<SourceId>, bool) {
-    (user.link.as_ref().map(|link| link.source), user.password.is_some())
+/// The user's source, and whether it still has the user.
+fn origin(user: &User) -> Option<(SourceId, Standing)> {
+    user.link.as_ref().map(|link| (link.source, link.standing))
+}
+
+/// What decides where the user's password and PIN work.
+fn secrets(user: &User) -> impl PartialEq + use<> {
+    let password = user.password.as_ref().map(|it| (it.is_temporary, it.nt_hash.is_some()));
+    (password, user.pin.as_ref().map(|pin| (pin.is_temporary, pin.set)))
 }

@@ -1,34 +1,29 @@
 //! Sorts the members of a campaign into cohorts, whose users are alike for all that its page counts.
 //!
 //! To ask every application about 100,000 users would take many seconds. So they are asked about one user of
-//! each cohort, and the index remembers who is in which.
+//! each cohort. A count and its list both ask [`Cohort::matches`].
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use watchword_api::MemberFilter;
 use watchword_base::clock;
-use watchword_core::access::role::UserScope;
-use watchword_core::campaign::{Campaign, Standing};
-use watchword_core::client::{CONSOLE, PORTAL};
+use watchword_core::campaign::{Campaign, Goal, Standing};
+use watchword_core::client::{CONSOLE, ClientPolicy, PORTAL};
 use watchword_core::id::{CampaignId, ClientId, SourceId, UserId};
 use watchword_core::login::access::outlook::Outlook;
 use watchword_core::login::access::password_source::Accounts;
 use watchword_core::login::access::{Origin, Situation};
 use watchword_core::login::lockout::admission::Entrance;
 use watchword_core::state::State;
+use watchword_core::sync::Standing as LinkStanding;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;
 use watchword_core::user::method_kind::MethodKind;
+use watchword_core::user::strength::PasskeyRule;
 
 use super::factor_set::FactorSet;
-use super::index::{UserIndex, unindexed};
-use super::index_text::IndexLine;
-use super::user_flag::covers;
 use crate::application::signs_users_in;
-
-/// How long a roster is trusted. It does not notice that time passes, or that a provider was added.
-const ROSTER_MS: u64 = 15 * 60_000;
 
 /// Members of a campaign who are alike.
 #[derive(Clone)]
@@ -39,142 +34,222 @@ pub struct Cohort {
     pub groups: Vec<Arc<str>>,
     pub standing: Standing,
     pub has_mail: bool,
+    /// Whether the campaign's emails go to them, once it has started.
+    is_emailed: bool,
+    /// Whether a download has letters for them.
+    pub is_written_to: bool,
+    contact: Contact,
     /// Why they cannot set a wanted method up themselves.
     pub obstacle: Option<&'static str>,
     /// The applications that they lose at the deadline.
     pub loses: Vec<ClientId>,
 }
 
-/// What tells cohorts apart.
+/// What has become of a campaign's emails and letters to one user.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Contact {
+    is_rejected: bool,
+    has_letter: bool,
+}
+
+/// What tells cohorts apart. It must have every input of a [`Cohort`]. One that is not in the user's own
+/// record also belongs in the basis of a [roster](super::roster).
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Traits {
     groups: Vec<Arc<str>>,
     factors: FactorSet,
-    /// A bit for each kind of method that stays, and one for each that ends.
+    /// The kinds of methods that stay and that end. With the groups, they give the standing in any campaign.
     kinds: u16,
+    /// The same for each campaign that tells methods apart by their age.
+    kinds_by_age: Vec<u16>,
+    /// The same for the passkeys that each selective application takes.
+    fit_passkeys: Vec<u16>,
     source: Option<SourceId>,
+    is_present: bool,
     has_mail: bool,
     has_enrolled: bool,
-    has_password: bool,
+    password: Option<PasswordTraits>,
+    has_expired_pin: bool,
+    is_enabled_at_deadline: bool,
+    /// For a guest who has yet to choose a password: whether an email can repeat the code.
+    guest_code: Option<bool>,
+    contact: Contact,
     /// Somebody with a role, an exemption or the like is a cohort of one.
     individual: Option<UserId>,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct PasswordTraits {
+    is_temporary: bool,
+    takes_mschap: bool,
+}
+
+/// Tells the losses of one campaign from those of others with the same deadline.
+struct SharedDeadline {
+    others_postponed: State,
+    own_postponed: State,
 }
 
 /// Finds the cohorts of users in one state.
 pub(super) struct Classifier<'a> {
     state: &'a State,
+    id: CampaignId,
     campaign: &'a Campaign,
     now: Timestamp,
     used_groups: BTreeSet<Arc<str>>,
     applications: Vec<ClientId>,
+    /// The policies that take only some passkeys.
+    selective: Vec<&'a ClientPolicy>,
+    replacements: Vec<&'a Campaign>,
+    shared_deadline: Option<SharedDeadline>,
     numbers: BTreeMap<Traits, usize>,
-    cohorts: Vec<Cohort>,
+    pub(super) cohorts: Vec<Cohort>,
 }
-
-/// The cohort of each line of an index, for one campaign.
-pub(super) struct Roster {
-    basis: Basis,
-    made: Timestamp,
-    cohorts: Vec<Cohort>,
-    /// By the number of the line. `u32::MAX`: the campaign does not concern the user.
-    lines: Vec<u32>,
-}
-
-/// What a roster depends on, besides the users' own records.
-#[derive(PartialEq)]
-struct Basis {
-    campaigns: Vec<Arc<Campaign>>,
-    clients: u64,
-    settings: u64,
-    exemptions: usize,
-    used_groups: BTreeSet<Arc<str>>,
-}
-
-/// The rosters of one index.
-#[derive(Default)]
-pub(super) struct Rosters(Mutex<BTreeMap<CampaignId, Arc<Roster>>>);
 
 impl Cohort {
-    pub fn needs_letter(&self) -> bool {
-        self.standing == Standing::Remaining && !self.has_mail
-    }
-
-    pub fn matches(&self, filter: Option<MemberFilter>) -> bool {
-        filter.is_none_or(|filter| match filter {
-            MemberFilter::Remaining => self.standing == Standing::Remaining,
-            MemberFilter::Done => self.standing == Standing::Done,
-            MemberFilter::NoEmail => self.needs_letter(),
+    pub fn matches(&self, filter: MemberFilter) -> bool {
+        let remains = self.standing == Standing::Remaining;
+        match filter {
+            MemberFilter::Remaining => remains,
+            MemberFilter::Done => !remains,
+            MemberFilter::Emailed => remains && self.is_emailed,
+            MemberFilter::EmailRejected => remains && self.contact.is_rejected,
+            MemberFilter::NoEmail => remains && !self.has_mail,
+            MemberFilter::NeedsLetter => remains && self.is_written_to && !self.contact.has_letter,
+            MemberFilter::HasLetter => remains && self.contact.has_letter,
+            MemberFilter::Unable => remains && self.obstacle.is_some(),
             MemberFilter::LosingAccess => !self.loses.is_empty(),
+        }
+    }
+}
+
+impl Contact {
+    pub(super) fn of(state: &State, campaign: CampaignId, user: UserId, now: Timestamp) -> Self {
+        let outreach = state.outreach(campaign, user);
+        Self {
+            is_rejected: outreach.is_rejected(),
+            has_letter: outreach.printed.is_some() && state.has_letter(campaign, user, now),
+        }
+    }
+}
+
+impl SharedDeadline {
+    fn of(state: &State, id: CampaignId, deadline: Timestamp) -> Option<Self> {
+        let sharing =
+            state.campaigns().filter(|(other, it)| *other != id && it.deadline == deadline);
+        let others: Vec<_> = sharing.map(|(other, _)| other).collect();
+        (!others.is_empty()).then(|| Self {
+            others_postponed: state.postponing(|it| others.contains(&it)),
+            own_postponed: state.postponing(|it| it == id),
         })
     }
 }
 
 impl<'a> Classifier<'a> {
-    pub(super) fn new(state: &'a State, campaign: &'a Campaign) -> Self {
+    pub(super) fn new(state: &'a State, (id, campaign): (CampaignId, &'a Campaign)) -> Self {
         let others = state.clients().map(|(id, _)| id).filter(|id| ![CONSOLE, PORTAL].contains(id));
+        let policies = state.clients().map(|(_, client)| &client.policy);
+        let campaigns = state.campaigns().map(|(_, it)| &**it);
         Self {
             state,
+            id,
             campaign,
             now: clock::now().max(state.time()),
             used_groups: used_groups(state),
             applications: others.filter(|&id| signs_users_in(state, id)).collect(),
+            selective: policies.filter(|policy| is_selective(policy)).collect(),
+            replacements: campaigns.filter(|it| matches!(it.goal, Goal::Replace(_))).collect(),
+            shared_deadline: SharedDeadline::of(state, id, campaign.deadline),
             numbers: BTreeMap::new(),
             cohorts: Vec::new(),
         }
     }
 
     /// The cohort of `user`. `None`: the campaign does not concern the user.
-    pub(super) fn cohort_of(&mut self, id: UserId, user: &User) -> Option<&Cohort> {
+    pub(super) fn cohort_of(&mut self, id: UserId, user: &Arc<User>) -> Option<&Cohort> {
         let number = self.number_of(id, user)?;
         self.cohorts.get(number)
     }
 
-    fn number_of(&mut self, id: UserId, user: &User) -> Option<usize> {
-        let standing = self.state.standing(self.campaign, id, self.now)?;
+    /// The same as a place in [`Self::cohorts`].
+    pub(super) fn number_of(&mut self, id: UserId, user: &Arc<User>) -> Option<usize> {
+        let state = self.state;
+        let standing = state.standing(self.campaign, id, self.now)?;
         let traits = self.traits(id, user);
         if let Some(&number) = self.numbers.get(&traits) {
             return Some(number);
         }
-        let console = (!self.state.grants(id).is_empty()).then_some(CONSOLE);
+        let console = (!state.grants(id).is_empty()).then_some(CONSOLE);
         let applications = self.applications.iter().copied().chain(console);
+        // An account that expires by then loses nothing to the campaign.
+        let at_stake = applications.filter(|_| traits.is_enabled_at_deadline);
         self.cohorts.push(Cohort {
             example: id,
             groups: traits.groups.clone(),
             standing,
             has_mail: traits.has_mail,
+            is_emailed: state.is_emailed_by(self.id, id, self.first_email()),
+            is_written_to: state.is_written_to_by(self.id, id),
+            contact: traits.contact,
             obstacle: self.obstacle(user),
-            loses: applications.filter(|&client| self.loses(id, client)).collect(),
+            loses: at_stake.filter(|&client| self.loses(id, client)).collect(),
         });
         self.numbers.insert(traits, self.cohorts.len() - 1);
         Some(self.cohorts.len() - 1)
     }
 
-    fn traits(&self, id: UserId, user: &User) -> Traits {
+    fn first_email(&self) -> Timestamp {
+        self.now.max(self.campaign.starts)
+    }
+
+    fn traits(&self, id: UserId, user: &Arc<User>) -> Traits {
         let state = self.state;
-        let bit = |(kind, added): (MethodKind, Timestamp)| {
-            1 << (2 * kind as u16 + u16::from(self.campaign.ends(kind, added)))
-        };
-        let is_individual = user.block.is_some()
-            || user.bypass.is_some()
-            || user.end_date().is_some()
-            || !state.grants(id).is_empty()
-            || state.exemptions_of(id).next().is_some();
+        let deadline = self.campaign.deadline;
+        let groups = user.profile.groups.iter().filter(|it| self.used_groups.contains(*it));
+        let kinds = |campaign: &Campaign| kind_bits(campaign, state.method_kinds(user));
+        let replacements = self.replacements.iter().filter(|it| it.covers(user));
         Traits {
-            groups: user
-                .profile
-                .groups
-                .iter()
-                .filter(|it| self.used_groups.contains(*it))
-                .cloned()
-                .collect(),
+            groups: groups.cloned().collect(),
             factors: FactorSet::held_by(state, user),
-            kinds: state.method_kinds(user).map(bit).fold(0, |all, one| all | one),
+            kinds: kinds(self.campaign),
+            kinds_by_age: replacements.map(|it| kinds(it)).collect(),
+            fit_passkeys: self.selective.iter().map(|it| self.fit_passkeys(it, user)).collect(),
             source: user.link.as_ref().map(|link| link.source),
+            is_present: user.link.as_ref().is_none_or(|it| it.standing == LinkStanding::Present),
             has_mail: !user.profile.mail.is_empty(),
             has_enrolled: user.has_enrolled,
-            has_password: user.password.is_some(),
-            individual: is_individual.then_some(id),
+            password: user.password.as_ref().map(|it| PasswordTraits {
+                is_temporary: it.is_temporary,
+                takes_mschap: it.nt_hash.is_some(),
+            }),
+            has_expired_pin: (user.pin.as_ref())
+                .is_some_and(|pin| pin.has_expired(deadline, state.settings())),
+            is_enabled_at_deadline: state.counts_as_enabled((id, user), deadline),
+            guest_code: guest_code(state, id),
+            contact: Contact::of(state, self.id, id, self.now),
+            individual: self.is_individual(id, user).then_some(id),
         }
+    }
+
+    fn is_individual(&self, id: UserId, user: &Arc<User>) -> bool {
+        let lockouts = [&user.password_lockout, &user.passcode_lockout];
+        user.block.is_some()
+            || user.bypass.is_some()
+            || lockouts.iter().any(|it| it.locked_until(self.campaign.deadline).is_some())
+            || !self.state.counts_as_enabled((id, user), self.first_email())
+            || self.state.is_budget_spent(id)
+            || !self.state.grants(id).is_empty()
+            || self.state.exemptions_of(id).next().is_some()
+    }
+
+    fn fit_passkeys(&self, policy: &ClientPolicy, user: &User) -> u16 {
+        let demanded = policy.second_factor_for(user);
+        let deadline = self.campaign.deadline;
+        let fit = self.state.devices_of(user).filter(|(_, device)| {
+            device.passkey().is_some()
+                && self.state.unfit(demanded, &policy.passkeys, device, deadline).is_none()
+        });
+        kind_bits(self.campaign, fit.map(|(_, device)| (MethodKind::Passkey, device.created)))
     }
 
     fn obstacle(&self, user: &User) -> Option<&'static str> {
@@ -186,95 +261,53 @@ impl<'a> Classifier<'a> {
         self.state.portal_obstacle(user).or(unoffered)
     }
 
-    /// Recovery codes run out, so they do not count as access.
+    /// Of several campaigns with one deadline, those count whose rule is enough for the loss, or needed for it.
     fn loses(&self, user: UserId, client: ClientId) -> bool {
-        let has_access = |time: Timestamp| {
-            let origin = Origin { entrance: Entrance::Proven, ..Origin::signed("") };
-            let situation = Situation::at(self.state, client, Some(user), origin, time);
-            situation.is_some_and(|situation| match situation.outlook(&Accounts::new()) {
-                Outlook::SecondFactor(choices) => {
-                    !choices.usable.is_empty() && !choices.has_only_recovery_codes()
-                }
-                outlook => outlook.is_open(),
-            })
-        };
         let deadline = self.campaign.deadline;
-        has_access(Timestamp(deadline.0.saturating_sub(1))) && !has_access(deadline)
+        let before = Timestamp(deadline.0.saturating_sub(1));
+        if !has_access(self.state, user, client, before)
+            || has_access(self.state, user, client, deadline)
+        {
+            return false;
+        }
+        self.shared_deadline.as_ref().is_none_or(|shared| {
+            !has_access(&shared.others_postponed, user, client, deadline)
+                || has_access(&shared.own_postponed, user, client, deadline)
+        })
     }
 }
 
-fn used_groups(state: &State) -> BTreeSet<Arc<str>> {
+/// Recovery codes run out, so they do not count as access.
+fn has_access(state: &State, user: UserId, client: ClientId, time: Timestamp) -> bool {
+    let origin = Origin { entrance: Entrance::Proven, ..Origin::signed("") };
+    let Some(situation) = Situation::at(state, client, Some(user), origin, time) else {
+        return false;
+    };
+    match situation.outlook(&Accounts::new()) {
+        Outlook::SecondFactor(choices) => {
+            !choices.usable.is_empty() && !choices.has_only_recovery_codes()
+        }
+        outlook => outlook.is_open(),
+    }
+}
+
+/// A bit for each kind of method that stays, and one for each that `campaign` ends.
+fn kind_bits(campaign: &Campaign, methods: impl Iterator<Item = (MethodKind, Timestamp)>) -> u16 {
+    methods.fold(0, |bits, (kind, added)| {
+        bits | 1 << (2 * kind as u16 + u16::from(campaign.ends(kind, added)))
+    })
+}
+
+fn is_selective(policy: &ClientPolicy) -> bool {
+    policy.passkeys != PasskeyRule::default()
+        || policy.second_factor.requires_passkey()
+        || policy.second_factor_of.iter().any(|(_, demanded)| demanded.requires_passkey())
+}
+
+pub(super) fn guest_code(state: &State, user: UserId) -> Option<bool> {
+    state.has_guest_code(user).then(|| state.invitation_seed(user, state.time()).is_some())
+}
+
+pub(super) fn used_groups(state: &State) -> BTreeSet<Arc<str>> {
     state.group_uses().into_iter().map(|(group, _)| group).collect()
-}
-
-impl Roster {
-    /// The cohort of the user of `line`.
-    pub(super) fn cohort_of(&self, line: &IndexLine) -> Option<&Cohort> {
-        self.cohorts.get(*self.lines.get(line.number as usize)? as usize)
-    }
-}
-
-impl Rosters {
-    /// The roster of a campaign for the lines of `index`. Blocks.
-    pub(super) fn of(
-        &self,
-        state: &State,
-        index: &UserIndex,
-        (id, campaign): (CampaignId, &Campaign),
-    ) -> Arc<Roster> {
-        let now = clock::now();
-        let basis = Basis {
-            campaigns: state.campaigns().map(|(_, campaign)| campaign.clone()).collect(),
-            clients: state.clients_revision(),
-            settings: state.settings().revision(),
-            exemptions: state.user_exemptions().count(),
-            used_groups: used_groups(state),
-        };
-        let mut rosters = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        rosters
-            .retain(|_, roster| roster.basis == basis && roster.made.0.abs_diff(now.0) < ROSTER_MS);
-        let make = || {
-            let mut classifier = Classifier::new(state, campaign);
-            let is_member = index.by_groups(|groups| {
-                campaign.groups.is_empty() || campaign.groups.iter().any(|it| groups.contains(it))
-            });
-            let lines = index.lines().iter().map(|line| {
-                let user = is_member(line).then(|| state.user(line.id)).flatten();
-                let number = user.and_then(|user| classifier.number_of(line.id, user));
-                number.and_then(|number| u32::try_from(number).ok()).unwrap_or(u32::MAX)
-            });
-            let lines = lines.collect();
-            Arc::new(Roster { basis, made: now, cohorts: classifier.cohorts, lines })
-        };
-        rosters.entry(id).or_insert_with(make).clone()
-    }
-}
-
-/// The cohorts of a campaign within `reach`, each with the number of its users. Blocks.
-pub fn cohorts(
-    state: &State,
-    index: Option<&UserIndex>,
-    (id, campaign): (CampaignId, &Campaign),
-    reach: &UserScope,
-) -> Vec<(Cohort, u64)> {
-    let mut classifier = Classifier::new(state, campaign);
-    let others = unindexed(state, index).filter_map(|(id, user)| classifier.number_of(id, user));
-    let others: Vec<_> = others.collect();
-    let mut all = counted(&classifier.cohorts, others.into_iter());
-    if let Some(index) = index {
-        let roster = index.roster(state, (id, campaign));
-        let lines = roster.lines.iter().zip(index.lines());
-        let members = lines.filter(|(number, line)| **number != u32::MAX && index.is_true(line));
-        all.extend(counted(&roster.cohorts, members.map(|(number, _)| *number as usize)));
-    }
-    all.retain(|(cohort, users)| *users > 0 && covers(reach, &cohort.groups));
-    all
-}
-
-fn counted(cohorts: &[Cohort], numbers: impl Iterator<Item = usize>) -> Vec<(Cohort, u64)> {
-    let mut counts = vec![0; cohorts.len()];
-    for number in numbers {
-        counts.get_mut(number).into_iter().for_each(|count| *count += 1);
-    }
-    cohorts.iter().cloned().zip(counts).collect()
 }

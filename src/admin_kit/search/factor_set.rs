@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use watchword_api::CoverageFilter;
 use watchword_core::factor::Factor;
 use watchword_core::state::State;
 use watchword_core::user::User;
@@ -23,6 +24,24 @@ impl FactorSet {
 
     pub fn meets(self, other: Self) -> bool {
         self.0 & other.0 != 0
+    }
+
+    /// Whether [`State::coverage`] counts a user with these factors in this part.
+    pub(super) fn has_coverage(self, part: CoverageFilter) -> bool {
+        let has = |factors: &[Factor]| self.meets(Self::of(factors.iter().copied()));
+        let strongest = if has(&[Factor::Passkey]) {
+            CoverageFilter::Passkey
+        } else if has(&[Factor::App, Factor::Totp, Factor::Hotp]) {
+            CoverageFilter::App
+        } else if has(&[Factor::Text, Factor::Call]) {
+            CoverageFilter::Phone
+        } else {
+            CoverageFilter::Unenrolled
+        };
+        match part {
+            CoverageFilter::Enrolled => strongest != CoverageFilter::Unenrolled,
+            part => part == strongest,
+        }
     }
 }
 

@@ -20,10 +20,10 @@ use watchword_core::user::UserEntry;
 use watchword_core::user::changed::People;
 use watchword_core::user::name::UserName;
 
-use super::cohort::Roster;
 use super::index_text::{IndexLine, IndexText};
 use super::inventory::Activity;
 use super::order::{Order, SortKey};
+use super::roster::Roster;
 use super::term::SearchTerm;
 
 /// How many users may have changed before the text is written anew.
@@ -180,8 +180,9 @@ impl UserIndex {
         &self.written.lines
     }
 
-    pub(super) fn is_true(&self, line: &IndexLine) -> bool {
-        !self.changed.contains(line.id)
+    /// Whether the line of this user is still true.
+    pub(super) fn has(&self, user: UserId) -> bool {
+        !self.changed.contains(user)
     }
 
     pub(super) fn activity(&self) -> &Activity {

@@ -12,10 +12,10 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::name::UserName;
 
-use super::cohort::Rosters;
 use super::factor_set::FactorSet;
 use super::inventory::{Activity, Inventory};
 use super::order::{Order, SortKey, group_names, sort_number};
+use super::roster::Rosters;
 use super::term::{SearchTerm, describe, searchable};
 use super::user_flag::UserFlags;
 

@@ -6,6 +6,7 @@ pub mod index;
 mod index_text;
 pub mod inventory;
 pub mod order;
+pub mod roster;
 pub mod selection;
 pub mod term;
 pub mod user_flag;

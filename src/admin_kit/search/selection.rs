@@ -7,19 +7,22 @@ use watchword_api::{UserFilter, UserOrder};
 use watchword_base::clock;
 use watchword_core::access::role::UserScope;
 use watchword_core::campaign::{Campaign, Standing};
-use watchword_core::id::SourceId;
+use watchword_core::id::{ClientId, SourceId};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::UserEntry;
 use watchword_core::user::name::UserName;
 
-use super::cohort::{Classifier, Roster};
+use super::cohort::{Classifier, Cohort};
+use super::factor_set::FactorSet;
 use super::index::{UserIndex, unindexed};
 use super::index_text::IndexLine;
 use super::inventory::{Activity, Inventory};
 use super::order::{Order, SortKey, group_names, sort_number};
+use super::roster::Roster;
 use super::term::{SearchTerm, describe, searchable, shown_name};
-use super::user_flag::{FlagReader, covers};
+use super::user_flag::{FlagReader, UserFlags, covers};
+use crate::find::find_client;
 
 /// A filter, with everything looked up. Its functions block.
 pub struct Selection<'a> {
@@ -41,6 +44,8 @@ struct Members<'a> {
     campaign: &'a Campaign,
     roster: Option<Arc<Roster>>,
     classifier: RefCell<Classifier<'a>>,
+    /// The application that the filter names.
+    losing: Option<ClientId>,
 }
 
 impl<'a> Selection<'a> {
@@ -52,10 +57,12 @@ impl<'a> Selection<'a> {
     ) -> Self {
         let source = filter.source.as_deref().and_then(|name| state.source_by_name(name));
         let campaign = filter.campaign.as_deref().and_then(|name| state.campaign_by_name(name));
+        let losing = filter.losing.as_deref().and_then(|name| find_client(state, name).ok());
         let members = campaign.map(|(id, campaign)| Members {
             campaign,
             roster: index.map(|index| index.roster(state, (id, campaign))),
-            classifier: RefCell::new(Classifier::new(state, campaign)),
+            classifier: RefCell::new(Classifier::new(state, (id, campaign))),
+            losing: losing.map(|(id, _)| id),
         });
         Self {
             state,
@@ -183,11 +190,22 @@ impl<'a> Selection<'a> {
             takes_groups(line)
                 && self.takes_source(index.source_of(line))
                 && self.takes_inventory(|| line.inventory)
-                && roster.is_none_or(|it| {
-                    it.cohort_of(line).is_some_and(|it| it.matches(self.filter.progress))
-                })
-                && self.filter.status.is_none_or(|it| self.flag_reader.of_line(line).has(it))
+                && roster.is_none_or(|it| self.takes_cohort(it.cohort_of(line)))
+                && self.takes_flags(|| self.flag_reader.of_line(line), || line.factors)
         })
+    }
+
+    fn takes_cohort(&self, cohort: Option<&Cohort>) -> bool {
+        let Some(cohort) = cohort else { return false };
+        let losing = self.members.as_ref().and_then(|members| members.losing);
+        self.filter.progress.is_none_or(|progress| cohort.matches(progress))
+            && losing.is_none_or(|application| cohort.loses.contains(&application))
+    }
+
+    fn takes_flags(&self, flags: impl Fn() -> UserFlags, factors: impl Fn() -> FactorSet) -> bool {
+        let UserFilter { status, coverage, .. } = *self.filter;
+        status.is_none_or(|status| flags().has(status))
+            && coverage.is_none_or(|it| flags().counts_as_enabled() && factors().has_coverage(it))
     }
 
     fn takes_groups(&self, groups: &[Arc<str>]) -> bool {
@@ -212,17 +230,19 @@ impl<'a> Selection<'a> {
             describe(self.state, user, &mut text);
             term.is_in(&text)
         };
+        // For the users of the index, the roster has decided. The campaign's counts come from that, too.
         let is_member = |members: &Members<'_>| {
-            let mut classifier = members.classifier.borrow_mut();
-            classifier
-                .cohort_of(id, user)
-                .is_some_and(|cohort| cohort.matches(self.filter.progress))
+            self.index.is_some_and(|index| index.has(id))
+                || self.takes_cohort(members.classifier.borrow_mut().cohort_of(id, user))
         };
         self.takes_groups(&user.profile.groups)
             && self.takes_source(user.link.as_ref().map(|link| link.source))
             && self.takes_inventory(|| self.activity.inventory(self.state, id, user))
             && self.members.as_ref().is_none_or(is_member)
-            && self.filter.status.is_none_or(|it| self.flag_reader.of_user(id, user).has(it))
+            && self.takes_flags(
+                || self.flag_reader.of_user(id, user),
+                || FactorSet::held_by(self.state, user),
+            )
             && self.term.as_ref().is_none_or(has)
     }
 }

@@ -35,8 +35,11 @@ pub fn is_unreachable(state: &State, user: &User) -> bool {
 pub struct UserFlags(u32);
 
 /// The bits of a user whose end date has passed, and of one whose end date is still to come.
-const HAS_ENDED: u32 = 1 << 16;
-const WILL_END: u32 = 1 << 17;
+const HAS_ENDED: u32 = 1 << 28;
+const WILL_END: u32 = 1 << 29;
+/// The bits of a user with only phones, by the providers that reach them.
+const NEEDS_TEXT: u32 = 1 << 30;
+const NEEDS_CALL: u32 = 1 << 31;
 
 impl UserFlags {
     /// What the user's own record says at `now`. Invitations and logins are recorded elsewhere.
@@ -58,6 +61,9 @@ impl UserFlags {
         flags
             .with(UserStatus::Enabled, user.enabled && block.is_none() && !is_locked)
             .with(UserStatus::Disabled, !user.enabled)
+            .with(UserStatus::NotDisabled, user.enabled)
+            .with(UserStatus::Synced, user.link.is_some() && !user.is_leaver())
+            .with(UserStatus::Deprovisioned, user.is_leaver())
             .with(UserStatus::Blocked, block.is_some())
             .with(UserStatus::Locked, is_locked || closed_until.is_some())
             .with(UserStatus::Fraud, block.is_some_and(|block| *block.by == *BY_USER))
@@ -73,22 +79,23 @@ impl UserFlags {
     }
 
     fn of_media(media: impl Iterator<Item = Medium>) -> Self {
-        Self(
-            media.fold(0, |bits, medium| {
-                bits | if medium == Medium::Call { 0x8000 } else { 0x4000 }
-            }),
-        )
+        Self(media.fold(0, |bits, medium| {
+            bits | if medium == Medium::Call { NEEDS_CALL } else { NEEDS_TEXT }
+        }))
     }
 
     /// With what depends on the providers. `reached` is from [`Self::reached`].
     pub(super) fn with_providers(self, reached: Self) -> Self {
         let is_unreachable = self.has(UserStatus::Telephone) && self.0 & reached.0 == 0;
         let has_method = !self.has(UserStatus::Unenrolled) && !is_unreachable;
-        let is_open = self.has(UserStatus::Enabled)
-            && !self.has(UserStatus::Dormant)
-            && self.0 & HAS_ENDED == 0;
+        let is_open = self.has(UserStatus::Enabled) && self.counts_as_enabled();
         self.with(UserStatus::Unreachable, is_unreachable)
             .with(UserStatus::Ready, is_open && has_method)
+    }
+
+    /// See [`State::counts_as_enabled`].
+    pub(super) fn counts_as_enabled(self) -> bool {
+        !self.has(UserStatus::Disabled) && !self.has(UserStatus::Dormant) && self.0 & HAS_ENDED == 0
     }
 
     /// Whether they change when time passes, although the record stays as it is.

@@ -9,7 +9,7 @@ use watchword_core::user::method_kind::MethodKind;
 use crate::operation::operations;
 use crate::state_word::state_words;
 use crate::wire::{Created, Items, Json, NoContent};
-use crate::{NoFields, listed};
+use crate::{NoFields, OutboxStatus, SendingForecast, listed};
 
 /// Letters in one answer.
 pub const LETTERS_MAX: usize = 500;
@@ -77,7 +77,7 @@ operations! {
         answer: NoContent,
     }
 
-    /// Issue letters with a QR code, for remaining users without email.
+    /// Issue letters with a QR code, for remaining users whom no email reaches.
     PrintLetters: POST "/campaigns/{name}/letters" {
         audience: Needs(HelpUsers),
         influence: NamedUsers,
@@ -137,8 +137,12 @@ pub struct CampaignView {
     pub name: String,
     /// `scheduled`, `active`, `overdue` or `completed`.
     pub state: CampaignState,
-    /// The groups whose members it covers. Empty: all users.
+    /// The groups whose members it covers. Empty: all users, unless it `has_other_groups`.
     pub groups: Vec<String>,
+    /// Whether it also covers groups outside the caller's role.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub has_other_groups: bool,
     /// What they must do, and by when.
     #[serde(flatten)]
     pub task: CampaignTask,
@@ -156,6 +160,30 @@ pub struct CampaignView {
     pub remaining: u64,
     /// Remaining users without an email address.
     pub without_email: u64,
+    /// Remaining users who get its emails and reminders.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub emailed: u64,
+    /// Remaining users whose latest email was rejected.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub email_rejected: u64,
+    /// Remaining users for whom a download has their first letter.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub needing_letter: u64,
+    /// Remaining users with a letter that still works.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub with_letter: u64,
+    /// Those of them for whom a download has a copy, once nobody needs a first letter.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub letter_copies: u64,
+    /// Remaining users who cannot meet the goal in the portal.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub unable: u64,
     /// Users who would lose access to an application at the deadline, or have lost it.
     pub losing_access: u64,
     /// The same for each application, the most affected first.
@@ -166,6 +194,10 @@ pub struct CampaignView {
     pub by_day: Vec<CampaignProgress>,
     /// How many emails it has sent.
     pub emails_sent: u64,
+    /// What one email to each user who gets them takes. Only a caller who may see all users gets it.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub sending: Option<SendingForecast>,
     /// What may keep it from working.
     pub warnings: Vec<String>,
 }
@@ -214,10 +246,23 @@ pub struct UserCampaign {
     pub name: String,
     /// Whether the user has met its goal.
     pub done: bool,
-    /// When it last emailed the user.
+    /// When a mail server last accepted its email to the user.
     pub emailed: Option<String>,
-    /// Whether the mail server rejected that email.
+    /// Whether the mail server rejected the latest email.
     pub email_rejected: bool,
+    /// How far the latest email is, unless it was accepted: `waiting`, `deferred` or `failed`.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub email_status: Option<OutboxStatus>,
+    /// Why it has not been accepted, in the provider's words.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub email_reason: Option<String>,
+    /// What a letter by name would have: `same-code`, `guest-code`, `replaces-letter` or `replaces-invitation`.
+    /// Absent: the user can get none.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub letter: Option<LetterEffect>,
     /// When the user's letter was printed, if that still works.
     pub printed: Option<String>,
     /// How often the user has skipped its prompt at sign-in.
@@ -228,8 +273,9 @@ pub struct UserCampaign {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct LetterRequest {
-    /// These users get a new code, and their earlier letters stop working. Empty: the remaining users without
-    /// email who have no letter yet; if all have one, a copy of each.
+    /// Those of these users who already have a letter get a new code, and their earlier letters and emails stop
+    /// working. Empty: the remaining users whom no email reaches, and who have no letter yet; if all have one, a
+    /// copy of each.
     pub users: Vec<String>,
 }
 
@@ -242,6 +288,10 @@ pub struct Letters {
     pub count: u64,
     /// How many users still need one. Repeat the request for these.
     pub more: u64,
+    /// The users whose earlier code has stopped working.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    pub revoked: Vec<String>,
 }
 
 state_words! {
@@ -275,10 +325,46 @@ state_words! {
         Remaining = "remaining",
         /// Those who have.
         Done = "done",
+        /// Remaining users who get its emails and reminders.
+        Emailed = "emailed",
+        /// Remaining users whose latest email was rejected.
+        EmailRejected = "email-rejected",
         /// Remaining users without an email address.
         NoEmail = "no-email",
+        /// Remaining users for whom a download has their first letter.
+        NeedsLetter = "needs-letter",
+        /// Remaining users with a letter that still works.
+        HasLetter = "has-letter",
+        /// Remaining users who cannot meet the goal in the portal.
+        Unable = "unable",
         /// Those who would lose access to an application at the deadline.
         LosingAccess = "losing-access",
+    }
+
+    /// What a letter for one user does to the user's code.
+    LetterEffect {
+        /// It ends no code.
+        SameCode = "same-code",
+        /// It repeats the code with which a guest chooses a password.
+        GuestCode = "guest-code",
+        /// It has a new code, which ends that of the earlier letter.
+        ReplacesLetter = "replaces-letter",
+        /// It has a new code, because that of the user's invitation cannot be repeated.
+        ReplacesInvitation = "replaces-invitation",
+    }
+
+    /// A part of the MFA coverage.
+    CoverageFilter {
+        /// Users with any everyday method.
+        Enrolled = "enrolled",
+        /// Users with a passkey.
+        Passkey = "passkey",
+        /// Users whose strongest method is push notifications, an authenticator app or a hardware token.
+        App = "app",
+        /// Users with only SMS or voice calls.
+        Phone = "phone",
+        /// Users without an everyday method.
+        Unenrolled = "unenrolled",
     }
 
     /// A kind of everyday method.
@@ -306,7 +392,38 @@ impl CampaignGoal {
 
 impl MemberFilter {
     /// All of them.
-    pub const ALL: [Self; 4] = [Self::Remaining, Self::Done, Self::NoEmail, Self::LosingAccess];
+    pub const ALL: [Self; 9] = [
+        Self::Remaining,
+        Self::Done,
+        Self::Emailed,
+        Self::EmailRejected,
+        Self::NoEmail,
+        Self::NeedsLetter,
+        Self::HasLetter,
+        Self::Unable,
+        Self::LosingAccess,
+    ];
+
+    /// Its name for administrators.
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Remaining => "Remaining",
+            Self::Done => "Done",
+            Self::Emailed => "Get emails",
+            Self::EmailRejected => "Email rejected",
+            Self::NoEmail => "No email address",
+            Self::NeedsLetter => "Need a letter",
+            Self::HasLetter => "Have a letter",
+            Self::Unable => "Cannot meet the goal",
+            Self::LosingAccess => "Would lose access",
+        }
+    }
+}
+
+impl CoverageFilter {
+    /// All of them.
+    pub const ALL: [Self; 5] =
+        [Self::Enrolled, Self::Passkey, Self::App, Self::Phone, Self::Unenrolled];
 }
 
 impl MethodType {
@@ -393,6 +510,21 @@ impl CampaignTask {
 }
 
 impl CampaignView {
+    /// How many users `GET /users` lists for this filter.
+    pub fn count(&self, filter: MemberFilter) -> u64 {
+        match filter {
+            MemberFilter::Remaining => self.remaining,
+            MemberFilter::Done => self.done,
+            MemberFilter::Emailed => self.emailed,
+            MemberFilter::EmailRejected => self.email_rejected,
+            MemberFilter::NoEmail => self.without_email,
+            MemberFilter::NeedsLetter => self.needing_letter,
+            MemberFilter::HasLetter => self.with_letter,
+            MemberFilter::Unable => self.unable,
+            MemberFilter::LosingAccess => self.losing_access,
+        }
+    }
+
     /// What happens at the deadline, for administrators.
     pub fn consequence(&self) -> String {
         let old = self.task.old_method.map_or("", MethodType::label);

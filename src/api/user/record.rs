@@ -299,6 +299,12 @@ pub struct UserView {
     /// The time at which the code of the user's invitation ends, if there is one.
     #[serde(default)]
     pub invited_until: Option<String>,
+    /// Why the email with that code has not gone out, if it has not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub invitation_unsent: Option<String>,
+    /// Whether the caller may change nothing, because the user is an administrator. Lists leave this out.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub protected: bool,
     /// When the user is next reminded to enrol. Absent if no reminder will follow.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next_reminder: Option<String>,
@@ -461,9 +467,17 @@ pub struct UserFilter {
     /// Only users whom the campaign with this name concerns.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub campaign: Option<String>,
-    /// Only some of those: `remaining`, `done`, `no-email` or `losing-access`.
+    /// Only some of those: `remaining`, `done`, `emailed`, `email-rejected`, `no-email`, `needs-letter`,
+    /// `has-letter`, `unable` or `losing-access`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub progress: Option<crate::MemberFilter>,
+    /// Only those of its users who would lose access to the application with this name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub losing: Option<String>,
+    /// Only users whom the MFA coverage counts as `enrolled` or `unenrolled`, or whose strongest method there is
+    /// `passkey`, `app` or `phone`. It leaves out disabled, expired and inactive users.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub coverage: Option<crate::CoverageFilter>,
     /// Only users of whom this is true.
     pub status: Option<UserStatus>,
     /// Also count all users whom this selects: the answer has `total`.
@@ -560,11 +574,18 @@ pub enum UserStatus {
     Guessed,
     /// The user is disabled for inactivity, by the setting `user.inactive_days`.
     Dormant,
+    /// The user is not disabled, but may be blocked or locked.
+    #[serde(rename = "not-disabled")]
+    NotDisabled,
+    /// The user comes from a sync source, which has not deprovisioned the user.
+    Synced,
+    /// A sync source has disabled the user, because it no longer has the user.
+    Deprovisioned,
 }
 
 impl UserStatus {
     /// All of them.
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 17] = [
         Self::Ready,
         Self::Enabled,
         Self::Disabled,
@@ -579,6 +600,9 @@ impl UserStatus {
         Self::Invited,
         Self::Inactive,
         Self::Dormant,
+        Self::NotDisabled,
+        Self::Synced,
+        Self::Deprovisioned,
     ];
 
     /// Its name in requests and answers.
@@ -598,6 +622,9 @@ impl UserStatus {
             Self::Unreachable => "unreachable",
             Self::Guessed => "guessed",
             Self::Dormant => "dormant",
+            Self::NotDisabled => "not-disabled",
+            Self::Synced => "synced",
+            Self::Deprovisioned => "deprovisioned",
         }
     }
 }

@@ -3,6 +3,7 @@
 mod application_options;
 mod configuration;
 mod console_forms;
+pub(crate) mod counts;
 pub(crate) mod evidence;
 mod history;
 mod idle_timeout;

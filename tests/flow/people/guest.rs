@@ -6,7 +6,7 @@ use crate::harness::{Outcome as _, Pages, Scene, assert_says, flow, press, text}
 
 const PASSWORD: &str = "tangerine harbour 41";
 
-pub(super) fn invitation(user: &str) -> api::InviteUser {
+pub(crate) fn invitation(user: &str) -> api::InviteUser {
     let body = InvitationSpec { seconds: 600, mail: false, replaces: None, choose_password: true };
     api::InviteUser { user: user.to_owned(), body }
 }

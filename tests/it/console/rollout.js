@@ -188,6 +188,7 @@ travel({
     await go(cem, 'Not now', 'Welcome to the wiki');
     await open(scene, 'campaigns/named/Retire%20SMS');
     await me.look('campaign');
+    await go(me, 'Send reminder', 'The reminder goes to');
     await go(me, 'Send reminder', 'A reminder is being sent');
     await open(scene, '');
     await me.see('Retire SMS');

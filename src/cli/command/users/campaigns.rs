@@ -6,7 +6,7 @@ use clap::{Args, Subcommand};
 use watchword_api::{
     AddCampaign, CampaignDraft, CampaignGoal, CampaignSpec, CampaignView, EditCampaign,
     LetterRequest, ListCampaigns, MethodType, NoFields, PreviewCampaign, PrintLetters,
-    RemindCampaign, RemoveCampaign, ShowCampaign,
+    RemindCampaign, RemoveCampaign, SendingForecast, ShowCampaign,
 };
 
 use crate::command::users::user::filter::METHODS;
@@ -39,7 +39,7 @@ pub enum CampaignCommand {
     /// Email an extra reminder to the remaining users
     #[command(after_help = "Example:\n  watchword campaign remind Sales")]
     Remind(NameArgs),
-    /// Print letters with a QR code for users without email, as HTML
+    /// Print letters with a QR code for users whom no email reaches, as HTML
     Letters(LetterArgs),
     /// Remove a campaign
     Remove(RemoveArgs),
@@ -125,7 +125,7 @@ pub struct ShowArgs {
 pub struct LetterArgs {
     #[command(flatten)]
     campaign: NameArgs,
-    /// Issue a new letter for this user, and revoke the previous one; can be repeated
+    /// Issue a letter for this user, and revoke the code of a previous one; can be repeated
     #[arg(long = "user", value_name = "USER")]
     users: Vec<String>,
 }
@@ -150,10 +150,7 @@ pub fn run(command: CampaignCommand) -> Done {
             print(&node.call(ShowCampaign { name })?, format)
         }
         CampaignCommand::Edit(args) => edit(args),
-        CampaignCommand::Remind(NameArgs { name, node }) => {
-            node.call(RemindCampaign { name: name.clone(), body: NoFields {} })?;
-            print_line(&format!("a reminder is being sent to the remaining users of {name}"))
-        }
+        CampaignCommand::Remind(args) => remind(args),
         CampaignCommand::Letters(args) => letters(args),
         CampaignCommand::Remove(RemoveArgs { campaign: NameArgs { name, node }, yes }) => {
             yes.confirm(|| Ok(format!("Remove the campaign {name}, and lift its rule?")))?;
@@ -207,6 +204,15 @@ fn edit(EditArgs { fields, rename, no_grace }: EditArgs) -> Done {
     print(&fields.campaign.node.call(EditCampaign { name, body: spec })?, fields.format)
 }
 
+fn remind(NameArgs { name, node }: NameArgs) -> Done {
+    let campaign = node.call(ShowCampaign { name: name.clone() })?;
+    node.call(RemindCampaign { name: name.clone(), body: NoFields {} })?;
+    let users = counted(campaign.emailed, "user");
+    print_line(&format!("a reminder is being sent to {users} of {name}"))?;
+    campaign.sending.iter().for_each(|sending| print_note(&sending.summary()));
+    Ok(())
+}
+
 fn letters(LetterArgs { campaign: NameArgs { name, node }, users }: LetterArgs) -> Done {
     // Before any code is issued, or an earlier one revoked.
     if output_reaches_terminal() {
@@ -215,6 +221,12 @@ fn letters(LetterArgs { campaign: NameArgs { name, node }, users }: LetterArgs) 
     let letters = node.call(PrintLetters { name, body: LetterRequest { users } })?;
     print_binary(letters.html.as_bytes())?;
     print_note(&counted(letters.count, "letter"));
+    if !letters.revoked.is_empty() {
+        let users = letters.revoked.join(", ");
+        print_note(&format!(
+            "the earlier letters and invitations of these users no longer work: {users}"
+        ));
+    }
     if letters.more > 0 {
         print_note(&format!(
             "run this command again for the other {}",
@@ -252,8 +264,12 @@ fn details(campaign: &CampaignView) -> Listing {
     let groups = campaign.by_group.iter().map(|group| {
         format!("{}: {} of {} done", group.label, group.done, group.done + group.remaining)
     });
-    let groups =
-        if campaign.groups.is_empty() { vec!["all users".to_owned()] } else { groups.collect() };
+    let mut groups: Vec<_> = groups.collect();
+    if campaign.has_other_groups {
+        groups.push("groups outside your role".to_owned());
+    } else if groups.is_empty() {
+        groups.push("all users".to_owned());
+    }
     let losses =
         campaign.losses.iter().map(|loss| format!("\n{}: {}", loss.application, loss.users));
     let reminders = match campaign.reminder_days {
@@ -273,8 +289,17 @@ fn details(campaign: &CampaignView) -> Listing {
         ("message", task.message.clone()),
         ("done", campaign.done.to_string()),
         ("remaining", campaign.remaining.to_string()),
+        ("get emails", campaign.emailed.to_string()),
+        ("email rejected", campaign.email_rejected.to_string()),
         ("without email", campaign.without_email.to_string()),
+        ("need a letter", campaign.needing_letter.to_string()),
+        ("have a letter", campaign.with_letter.to_string()),
+        ("cannot meet the goal", campaign.unable.to_string()),
         ("losing access", format!("{}{}", campaign.losing_access, String::from_iter(losses))),
         ("emails sent", campaign.emails_sent.to_string()),
+        (
+            "each round of emails",
+            campaign.sending.as_ref().map(SendingForecast::summary).unwrap_or_default(),
+        ),
     ])
 }

@@ -21,7 +21,6 @@ use watchword_core::access::permission::Permission;
 use watchword_core::access::role::UserScope;
 use watchword_core::id::ClientId;
 use watchword_core::report::coverage::Coverage;
-use watchword_core::report::privilege::Privilege;
 use watchword_core::report::totals::{Day, Totals};
 use watchword_core::state::State;
 use watchword_core::time::{DAY_MS, Timestamp};
@@ -108,10 +107,7 @@ impl Handler<api::ShowOverview> for Reports {
         let cluster = caller.cluster.clone();
         let reporting = off_thread(move || {
             let usage = Usage::of_all(&cluster, &state)?.with_coverage(sees_users);
-            let tenures = state
-                .tenures(now..now.plus_ms(1))
-                .filter(|it| !matches!(it.privilege, Privilege::Role(_)));
-            let ends: Vec<_> = tenures.map(|it| it.until).collect();
+            let ends = exemption_ends(&state, now);
             let expiring = ends.iter().flatten().filter(|end| end.ms_since(now) <= WEEK_MS).count();
             Ok(OverviewReport {
                 today: usage.report(&today, None),
@@ -123,6 +119,14 @@ impl Handler<api::ShowOverview> for Reports {
         });
         reporting.await.map_err(|_| AdminError::UnexpectedResult)?
     }
+}
+
+/// When each exception of an application and each exemption of a user ends. These are the lines of
+/// [`State::gaps`] that can be found without reading all users.
+fn exemption_ends(state: &State, now: Timestamp) -> Vec<Option<Timestamp>> {
+    let rules = state.clients_with_portal().flat_map(|(id, it)| state.exceptions_of(id, it, now));
+    let personal = state.user_exemptions().filter(|(.., exemption)| exemption.lasts(now));
+    rules.map(|(_, end)| end).chain(personal.map(|(.., exemption)| exemption.until)).collect()
 }
 
 impl<'a> Usage<'a> {

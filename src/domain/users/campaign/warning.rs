@@ -2,8 +2,11 @@
 
 use watchword_admin_kit::application::signs_users_in;
 use watchword_admin_kit::mail::mail_obstacle;
+use watchword_admin_kit::outbox::done_at;
 use watchword_admin_kit::search::cohort::Cohort;
-use watchword_api::{MethodType, listed};
+use watchword_api::{MemberFilter, MethodType, listed};
+use watchword_base::clock;
+use watchword_core::access::role::UserScope;
 use watchword_core::campaign::{Campaign, Goal, Standing};
 use watchword_core::client::{SecondFactor, built_in};
 use watchword_core::id::CampaignId;
@@ -12,6 +15,7 @@ use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::user::method_kind::MethodKind;
 
+use super::{concerns, members};
 use crate::self_service::application::offers_taken;
 
 /// Applications that a warning names.
@@ -21,22 +25,55 @@ pub(super) fn all(
     state: &State,
     (id, campaign): (CampaignId, &Campaign),
     cohorts: &[(Cohort, u64)],
+    reach: &UserScope,
 ) -> Vec<String> {
     let remaining = || cohorts.iter().filter(|(cohort, _)| cohort.standing == Standing::Remaining);
-    let unable: u64 =
-        remaining().filter(|(it, _)| it.obstacle.is_some()).map(|(_, users)| users).sum();
-    let unable = remaining().find_map(|(cohort, _)| cohort.obstacle).map(|reason| {
-        let users = if unable == 1 { "1 user".to_owned() } else { format!("{unable} users") };
-        format!("{users} cannot meet the goal in the portal. For example, {reason}.")
+    let unable = remaining().filter_map(|(cohort, _)| cohort.obstacle).min().map(|reason| {
+        format!("Some users cannot meet the goal in the portal. For example, {reason}.")
     });
     let mail = mail_obstacle(state).filter(|_| remaining().any(|(cohort, _)| cohort.has_mail));
     let mail = mail.map(|reason| format!("No emails are sent, because {reason}."));
-    let nobody = cohorts
-        .is_empty()
+    let sees_all = *reach == UserScope::Everybody;
+    let nobody = (sees_all && cohorts.is_empty())
         .then(|| "No users are affected. Check the groups and the methods.".to_owned());
-    let warnings =
-        [nobody, mail, unable, unavailable(state, campaign), unusable(state, campaign, cohorts)];
-    warnings.into_iter().flatten().chain(conflicts(state, (id, campaign))).collect()
+    let late = if sees_all { late_emails(state, (id, campaign), cohorts) } else { None };
+    let warnings = [
+        nobody,
+        mail,
+        late,
+        unable,
+        unavailable(state, campaign),
+        unusable(state, campaign, cohorts),
+    ];
+    warnings.into_iter().flatten().chain(conflicts(state, (id, campaign), reach)).collect()
+}
+
+/// Warns if the deadline comes before every user has had a first email.
+fn late_emails(
+    state: &State,
+    (id, campaign): (CampaignId, &Campaign),
+    cohorts: &[(Cohort, u64)],
+) -> Option<String> {
+    let start = clock::now().max(state.time()).max(campaign.starts);
+    if start >= campaign.deadline {
+        return None;
+    }
+    let late_end =
+        |emails| done_at(state, Medium::Mail, emails, start).filter(|end| *end > campaign.deadline);
+    // To look at each user takes long, and is needless if there is time to email them all.
+    let emailed = cohorts.iter().filter(|(cohort, _)| cohort.matches(MemberFilter::Emailed));
+    late_end(emailed.map(|(_, users)| users).sum())?;
+    let unserved = members(state, campaign).into_iter().filter(|&user| {
+        let outreach = state.outreach(id, user);
+        outreach.emails == 0 && !outreach.is_rejected() && state.is_emailed_by(id, user, start)
+    });
+    let unserved = unserved.count() as u64;
+    let end = late_end(unserved).filter(|_| unserved > 0)?;
+    Some(format!(
+        "Some users get their first email only after the deadline: sending takes until {}. Move the \
+         deadline, or raise the mail server's sending limits.",
+        clock::rfc3339(end)
+    ))
 }
 
 /// Warns if the cluster can offer none of the wanted methods.
@@ -90,13 +127,15 @@ fn unusable(state: &State, campaign: &Campaign, cohorts: &[(Cohort, u64)]) -> Op
 fn conflicts(
     state: &State,
     (id, campaign): (CampaignId, &Campaign),
+    reach: &UserScope,
 ) -> impl Iterator<Item = String> {
     let others = state.campaigns().filter(move |(other, _)| *other != id);
-    others.filter_map(|(_, other)| {
+    others.filter_map(move |(_, other)| {
         let undoes = |one: &Campaign, other: &Campaign| {
             matches!(one.goal, Goal::Retire { retired, .. } if other.goal.wanted() == [retired])
         };
-        (undoes(other, campaign) || undoes(campaign, other)).then(|| {
+        let is_conflict = undoes(other, campaign) || undoes(campaign, other);
+        (is_conflict && concerns(state, other, reach)).then(|| {
             format!(
                 "This campaign conflicts with {:?}: one retires the method that the other asks for. Make \
                  sure that no user is in both.",

@@ -3,10 +3,10 @@
 
 mod coverage;
 pub(crate) mod group_count;
-mod name_list;
 mod user_count;
+mod user_match;
 
-use watchword_admin_kit::find::find_source;
+use watchword_admin_kit::find::{find_client, find_source};
 use watchword_admin_kit::history::statistics::StatisticsCache;
 use watchword_admin_kit::search::order::{Order, SortKey};
 use watchword_admin_kit::search::selection::Selection;
@@ -31,7 +31,7 @@ impl Handler<api::ListUsers> for Search {
         let filter = op.query;
         let state = caller.state_for(api::ListUsers::NEEDS).await?;
         let reach = state.reach(&caller.context.actor, api::ListUsers::NEEDS)?;
-        check_names(&state, &filter)?;
+        check_names(caller, &state, &filter)?;
         let reads_sign_ins =
             filter.inactive_days.is_some() || filter.sort == Some(UserOrder::LastSignIn);
         if reads_sign_ins {
@@ -128,13 +128,19 @@ fn page(
 }
 
 /// Refuses a filter that names something which does not exist.
-fn check_names(state: &State, filter: &UserFilter) -> Result<()> {
+fn check_names(caller: &Caller, state: &State, filter: &UserFilter) -> Result<()> {
     if let Some(name) = filter.source.as_deref().filter(|name| *name != "local") {
         find_source(state, name)?;
     }
+    if let Some(name) = &filter.losing {
+        find_client(state, name)?;
+    }
+    let needs_campaign = filter.progress.is_some()
+        || filter.losing.is_some()
+        || filter.sort == Some(UserOrder::Campaign);
     match &filter.campaign {
-        Some(name) => find_campaign(state, name).map(drop),
-        None if filter.progress.is_some() || filter.sort == Some(UserOrder::Campaign) => {
+        Some(name) => find_campaign(caller, state, api::ListUsers::NEEDS, name).map(drop),
+        None if needs_campaign => {
             Err(AdminError::field("campaign", "select a campaign to filter or sort by progress"))
         }
         None => Ok(()),
@@ -154,5 +160,6 @@ fn is_selective(filter: &UserFilter, reach: &UserScope) -> bool {
         || [unused_days, inactive_days].into_iter().any(Option::is_some)
         || method.is_some()
         || status.is_some()
+        || filter.coverage.is_some()
         || *reach != UserScope::Everybody
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use watchword_admin_kit::find::find_client;
+use watchword_admin_kit::search::user_flag::covers;
 use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, AccessRule, AccessVerdict, AccessView, ApplicationAccess, UserAccessQuery,
@@ -45,7 +46,8 @@ impl Handler<api::ShowUserAccess> for Users {
         if state.has_expired_exemptions(now) {
             state = state.foresee(now, Checkpoint.into())?;
         }
-        let (user, _) = caller.find_visible(&state, api::ShowUserAccess::NEEDS, &op.user)?;
+        let (user, record) = caller.find_visible(&state, api::ShowUserAccess::NEEDS, &op.user)?;
+        let reach = state.reach(&caller.context.actor, api::ShowUserAccess::NEEDS)?;
         let UserAccessQuery { application, from } = op.query;
         let origin = Origin::signed(checked_address(from.as_deref())?);
         let mut clients: Vec<_> = match &application {
@@ -70,6 +72,9 @@ impl Handler<api::ShowUserAccess> for Users {
             // A help desk learns why a user is denied, but not how networks and policies are set up.
             if !sees_settings {
                 (access.network, access.policy) = (None, None);
+                access
+                    .groups
+                    .retain(|it| record.is_in(it) || covers(&reach, &[it.as_str().into()]));
             }
             rows.push(ApplicationAccess { application: client.name.to_string(), access });
         }

@@ -84,6 +84,8 @@ impl Handler<api::ShowUser> for Users {
         let is_permitted = caller.is_permitted(&state, api::ListAttempts::NEEDS, Some(id));
         let last = state.totals().last_sign_in(id).filter(|_| is_permitted);
         let mut view = UserView { last_sign_in: last.map(rfc3339), ..view(&state, id, user) };
+        view.protected = !state.grants(id).is_empty()
+            && !caller.is_permitted(&state, api::AddAdministrator::NEEDS, None);
         if caller.is_permitted(&state, api::ListUserExemptions::NEEDS, None) {
             view.exemptions = exemption::views_of(&state, id);
         }
@@ -456,6 +458,7 @@ pub(crate) fn view(state: &State, id: UserId, user: &User) -> UserView {
         notes: state.notes(id).iter().map(annotation::view).collect(),
         hold: state.deletion_hold(id).map(annotation::view),
         campaigns: campaigns_of(state, id),
+        protected: false,
         id: id.to_string(),
         aliases: aliases.filter(|name| *name != username).collect(),
         application_name: Some(state.application_name(id).into()).filter(|it| *it != username),
@@ -485,6 +488,7 @@ pub(crate) fn view(state: &State, id: UserId, user: &User) -> UserView {
         bypass_until: user.bypass_at(now).map(|bypass| rfc3339(bypass.until)),
         bypass_detail: user.bypass_at(now).map(|by| format!("{}, by {}", by.reason, by.by)),
         invited_until: state.activations().of_user(id, now).map(|code| rfc3339(code.expires)),
+        invitation_unsent: invitation::EmailProgress::of(state, id).unsent,
         next_reminder: state.next_reminder(id, now).map(|due| rfc3339(due.max(now))),
         password_failures: user.password_lockout.failures(now, settings.password_limits()),
         passcode_failures: user.passcode_lockout.failures(now, settings.passcode_limits()),

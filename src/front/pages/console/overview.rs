@@ -2,8 +2,8 @@
 
 use askama::Template;
 use watchword_api::{
-    AlertView, CheckSecurity, CountPeople, ListAlerts, ListAttempts, MethodCoverage,
-    OverviewReport, PeopleReport, ShowOverview, ShowStatus, StatusView, UserStatus,
+    AlertView, CheckSecurity, CountPeople, CoverageFilter, ListAlerts, ListAttempts,
+    MethodCoverage, OverviewReport, PeopleReport, ShowOverview, ShowStatus, StatusView, UserStatus,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -11,6 +11,7 @@ use crate::console::component::{
     Action, Card, CardColumns, Cell, Count, Counters, Live, Table, Text, Tone, View, counted,
     figure, headcount,
 };
+use crate::console::people::list::coverage_page;
 use crate::console::report::usage;
 use crate::console::setup::{self, Guidance};
 use crate::console::shared::form_data::FormData;
@@ -19,6 +20,13 @@ use crate::console::{alerts, campaign, node, people, restore_review, sign_ins};
 
 /// The busiest applications on this page.
 const APPLICATIONS_MAX: usize = 8;
+/// In the order of [`MethodCoverage::rows`].
+const COVERAGE_PARTS: [CoverageFilter; 4] = [
+    CoverageFilter::Passkey,
+    CoverageFilter::App,
+    CoverageFilter::Phone,
+    CoverageFilter::Unenrolled,
+];
 
 /// How the cluster is, and what needs attention.
 #[derive(Template)]
@@ -56,9 +64,8 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     let mut columns = CardColumns { wide: Vec::new(), narrow: Vec::new() };
     if let Some(coverage) = figures.as_ref().and_then(|it| it.month.coverage.as_ref()) {
         let report = Action::link("Report", "reports/enrolment").about("of the enrolment");
-        columns
-            .wide
-            .push(Card::new("MFA coverage").offering([report]).with(usage::coverage(coverage)));
+        let shares = usage::coverage(coverage).linking(COVERAGE_PARTS.map(coverage_page));
+        columns.wide.push(Card::new("MFA coverage").offering([report]).with(shares));
     }
     if cx.may::<ListAttempts>() {
         let latest = sign_ins::latest(&cx, &FormData::of([("brief", "yes")])).await?;
@@ -139,22 +146,25 @@ fn notices(cx: &ConsoleRequest, alerts: &[AlertView]) -> Vec<Text> {
 fn counters(cx: &ConsoleRequest, figures: &OverviewReport) -> Counters {
     let OverviewReport { today, month, usual_by_now, exceptions, .. } = figures;
     let coverage = month.coverage.as_ref().filter(|coverage| coverage.users() > 0);
-    let covered = |label, part: fn(&MethodCoverage) -> u64, note: fn(&MethodCoverage) -> String| {
-        let percent =
-            |coverage: &MethodCoverage| (part(coverage) * 100).checked_div(coverage.users());
-        let now = percent(coverage?)?;
-        let before = month.coverage_before.as_ref().and_then(percent);
-        let trend = before.map(|before| {
-            format!(" · {:+} points in 30 days", now.cast_signed() - before.cast_signed())
+    let covered =
+        |label, list, part: fn(&MethodCoverage) -> u64, note: fn(&MethodCoverage) -> String| {
+            let percent =
+                |coverage: &MethodCoverage| (part(coverage) * 100).checked_div(coverage.users());
+            let now = percent(coverage?)?;
+            let before = month.coverage_before.as_ref().and_then(percent);
+            let trend = before.map(|before| {
+                format!(" · {:+} points in 30 days", now.cast_signed() - before.cast_signed())
+            });
+            let note = format!("{}{}", note(coverage?), trend.unwrap_or_default());
+            Some(Count { figure: format!("{now} %"), label, note, to: coverage_page(list) })
+        };
+    let enrolled =
+        covered("MFA coverage", CoverageFilter::Enrolled, MethodCoverage::enrolled, |it| {
+            format!("{} of {}", figure(it.enrolled()), headcount(it.users()))
         });
-        let note = format!("{}{}", note(coverage?), trend.unwrap_or_default());
-        Some(Count { figure: format!("{now} %"), label, note, to: "reports/enrolment".to_owned() })
-    };
-    let enrolled = covered("MFA coverage", MethodCoverage::enrolled, |it| {
-        format!("{} of {}", figure(it.enrolled()), headcount(it.users()))
-    });
     let passkeys = covered(
         "Phishing-resistant",
+        CoverageFilter::Passkey,
         |it| it.passkey,
         |it| format!("{} with a passkey", headcount(it.passkey)),
     );
@@ -172,12 +182,12 @@ fn counters(cx: &ConsoleRequest, figures: &OverviewReport) -> Counters {
     });
     let exceptions = exceptions.filter(|_| cx.may::<CheckSecurity>()).map(|count| {
         let uses = month.sign_ins.map_or(0, |all| all.without_mfa);
-        let note = format!("Used {} in 30 days", counted(uses, "time", "times"));
+        let note = format!("{} without MFA in 30 days", counted(uses, "sign-in", "sign-ins"));
         Count {
             figure: figure(count),
-            label: "Ways in without MFA",
+            label: "Exemptions from MFA",
             note,
-            to: "security".to_owned(),
+            to: "security?only=exemptions".to_owned(),
         }
     });
     Counters { counts: [enrolled, passkeys, sign_ins, exceptions].into_iter().flatten().collect() }
@@ -200,10 +210,12 @@ fn attention(
         .map(|(status, label)| (label, people.all.of(status), people::list::page_of(status, "")));
     let expiring =
         figures.and_then(|it| it.expiring_exceptions).filter(|_| cx.may::<CheckSecurity>());
-    let expiring = expiring
-        .map(|count| ("Exemptions that expire within a week", count, "security".to_owned()));
+    let expiring = expiring.map(|count| {
+        ("Exemptions that expire within a week", count, "security?only=expiring".to_owned())
+    });
     let items = users.into_iter().chain(expiring).filter(|(_, count, _)| *count > 0);
-    let rows =
-        items.map(|(label, count, page)| vec![Cell::text(label).to(page), Cell::number(count)]);
+    let rows = items.map(|(label, count, page)| {
+        vec![Cell::text(label).to(page.clone()), Cell::number(count).to(page)]
+    });
     Table::new(&["Item", "Count"], rows).otherwise("Nothing needs attention.")
 }

@@ -7,6 +7,7 @@ use watchword_api::{
     MfaExceptionKind, SecurityRecommendation, SecurityReport, SecurityRow, SecuritySeverity,
     UserStatus,
 };
+use watchword_base::clock::{self, rfc3339};
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
@@ -117,9 +118,24 @@ fn figures(report: &SecurityReport) -> Figures {
 fn exceptions(cx: &ConsoleRequest, report: &SecurityReport) -> Card {
     let columns =
         ["Exception", "Application", "Applies to", "Used in 30 days", "Set by", "Expires"];
-    let rows = report.exceptions.iter().take(ROWS_MAX).map(|it| exception_row(cx, it));
-    let table = Table::new(&columns, rows).otherwise("Every sign-in requires MFA.");
-    let (all, is_cut) = (report.exceptions.len(), report.exceptions.len() > ROWS_MAX);
+    let in_a_week = rfc3339(clock::now().plus_ms(7 * 24 * 3_600_000));
+    let mut shown: Vec<_> = report.exceptions.iter().collect();
+    let (title, otherwise) = match cx.query.get("only") {
+        "exemptions" => {
+            shown.retain(|it| is_exemption(it));
+            ("Exemptions", "No exemptions.")
+        }
+        "expiring" => {
+            shown.retain(|it| {
+                is_exemption(it) && it.expires.as_ref().is_some_and(|end| *end <= in_a_week)
+            });
+            ("Exemptions that expire within a week", "None.")
+        }
+        _ => ("Ways in without MFA", "Every sign-in requires MFA."),
+    };
+    let rows = shown.iter().take(ROWS_MAX).map(|it| exception_row(cx, it));
+    let table = Table::new(&columns, rows).otherwise(otherwise);
+    let (all, is_cut) = (shown.len(), shown.len() > ROWS_MAX);
     let more = format!("Showing the first {ROWS_MAX} rows. Export the check to see all {all}.");
     let ended = report.ended_exception_uses.filter(|uses| *uses > 0).map(|uses| {
         let sign_ins = counted(uses, "other sign-in", "other sign-ins");
@@ -128,9 +144,20 @@ fn exceptions(cx: &ConsoleRequest, report: &SecurityReport) -> Card {
     let period = format!("Sign-ins are counted from {}.", report.since);
     let notes = [is_cut.then_some(more), ended, report.mfa_sign_ins.map(|_| period)];
     // To sort only the first rows would mislead.
-    Card::new("Ways in without MFA")
+    Card::new(title)
+        .offering(
+            Action::link("View all", "security")
+                .about("ways in")
+                .when(all < report.exceptions.len()),
+        )
         .with(if is_cut { table } else { table.sortable(cx) })
         .with_all(notes.into_iter().flatten().map(Text::quiet))
+}
+
+/// Whether the overview counts it: it belongs to an application's policy, or exempts one user.
+fn is_exemption(exception: &MfaException) -> bool {
+    use MfaExceptionKind::{AccessPass, Bypass, Invitations, SelfServiceBypass, ServiceAccount};
+    ![Bypass, AccessPass, Invitations, SelfServiceBypass, ServiceAccount].contains(&exception.kind)
 }
 
 fn exception_row(cx: &ConsoleRequest, exception: &MfaException) -> Vec<Cell> {

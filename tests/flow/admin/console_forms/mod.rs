@@ -19,7 +19,7 @@ mod role;
 mod sign_in_log;
 mod source;
 mod token;
-mod walk;
+pub(super) mod walk;
 mod web;
 
 use crate::harness::{Html, Scene, Tab, assert_says};

@@ -32,12 +32,12 @@ fn split(text: &str) -> (String, String) {
 }
 
 /// Whether `pattern` is `text`, or its beginning and a star.
-fn matches(pattern: &str, text: &str) -> bool {
+pub(in crate::admin) fn matches(pattern: &str, text: &str) -> bool {
     pattern.strip_suffix('*').map_or(pattern == text, |start| text.starts_with(start))
 }
 
 /// The route that serves this address.
-fn route_of(address: &str) -> String {
+pub(in crate::admin) fn route_of(address: &str) -> String {
     let path = address.split(['?', '#']).next().unwrap_or_default();
     let serves = |route: &&str| {
         let (declared, given) = (route.split('/'), path.split('/'));

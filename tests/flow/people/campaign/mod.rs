@@ -1,5 +1,7 @@
 //! Campaigns: their rule, their emails and letters, and their pages.
 
+mod count;
+mod letter;
 mod outreach;
 mod rule;
 

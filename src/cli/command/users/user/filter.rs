@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use clap::Args;
-use watchword_api::{MemberFilter, MethodType, UserFilter, UserStatus};
+use watchword_api::{CoverageFilter, MemberFilter, MethodType, UserFilter, UserStatus};
 
 use crate::terminal::value_parser::words;
 
@@ -13,6 +13,8 @@ static STATUSES: LazyLock<[&str; UserStatus::ALL.len()]> =
     LazyLock::new(|| UserStatus::ALL.map(UserStatus::name));
 static PROGRESS: LazyLock<[&str; MemberFilter::ALL.len()]> =
     LazyLock::new(|| MemberFilter::ALL.map(MemberFilter::as_str));
+static COVERAGE: LazyLock<[&str; CoverageFilter::ALL.len()]> =
+    LazyLock::new(|| CoverageFilter::ALL.map(CoverageFilter::as_str));
 
 #[derive(Args, Clone, Default, PartialEq)]
 pub(crate) struct FilterArgs {
@@ -43,6 +45,12 @@ pub(crate) struct FilterArgs {
     /// Filter by progress in that campaign
     #[arg(long, requires = "campaign", value_parser = words::<MemberFilter>(PROGRESS.as_slice()))]
     progress: Option<MemberFilter>,
+    /// Only users who would lose access to this application at that campaign's deadline
+    #[arg(long, requires = "campaign", value_name = "APPLICATION")]
+    losing: Option<String>,
+    /// Filter by strongest method, as the MFA coverage counts users
+    #[arg(long, value_parser = words::<CoverageFilter>(COVERAGE.as_slice()))]
+    coverage: Option<CoverageFilter>,
 }
 
 impl FilterArgs {
@@ -67,6 +75,8 @@ impl FilterArgs {
             inactive_days: self.inactive_days,
             campaign: self.campaign.clone(),
             progress: self.progress,
+            losing: self.losing.clone(),
+            coverage: self.coverage,
             ..UserFilter::default()
         }
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use watchword_api::{
     AllowedMethods, ClientView, CountPeople, FACTOR_GROUPS_MAX, GroupMethods, SecondFactor, TextOf,
+    UserStatus,
 };
 use watchword_sign_in::PageError;
 
@@ -97,7 +98,7 @@ impl GroupRules {
         let words = form.search(NEW_GROUP).to_lowercase();
         let found = groups.iter().filter(|(group, _)| group.to_lowercase().contains(&words));
         let found = found.take(GROUPS_LISTED_MAX).map(|(group, people)| {
-            let people = headcount(people.total);
+            let people = headcount(people.of(UserStatus::NotDisabled));
             FieldOption::from((group, format!("{group} ({people})")))
         });
         let options: Vec<_> = [("", "None").into()].into_iter().chain(found).collect();

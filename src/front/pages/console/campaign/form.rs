@@ -84,7 +84,9 @@ fn effects(campaign: &CampaignView) -> Stack {
     let figures = vec![
         (figure(campaign.remaining), "must act"),
         (figure(campaign.done), "are already done"),
-        (figure(campaign.without_email), "need a printed letter"),
+        (figure(campaign.emailed), "get emails"),
+        (figure(campaign.needing_letter), "need a printed letter"),
+        (figure(campaign.unable), "cannot meet the goal"),
         (figure(campaign.losing_access), "would lose access if they do not act"),
     ];
     let task = &campaign.task;
@@ -92,8 +94,8 @@ fn effects(campaign: &CampaignView) -> Stack {
     let card = Card::new("Preview: not saved yet").with(Text::new(summary));
     Stack::default()
         .with_all(detail::warnings(campaign))
-        .with(card.with(Figures { figures }))
-        .with_all(detail::loss_card(campaign))
+        .with(card.with(Figures { figures }).with_all(detail::sending(campaign).map(Text::new)))
+        .with_all(detail::loss_card(campaign, |_| None))
 }
 
 async fn fields(cx: &ConsoleRequest, now: Option<&CampaignView>) -> Result<Vec<Field>, PageError> {

@@ -241,6 +241,7 @@ struct Share {
     label: &'static str,
     start: u64,
     count: u64,
+    to: Option<String>,
 }
 
 impl Shares {
@@ -251,10 +252,16 @@ impl Shares {
     ) -> Self {
         let mut shares = Self { label, total: 0, parts: Vec::new() };
         for (label, count) in counts {
-            shares.parts.push(Share { label, start: shares.total, count });
+            shares.parts.push(Share { label, start: shares.total, count, to: None });
             shares.total += count;
         }
         shares
+    }
+
+    /// With the list of each part, in their order.
+    pub(super) fn linking(mut self, pages: impl IntoIterator<Item = String>) -> Self {
+        self.parts.iter_mut().zip(pages).for_each(|(part, page)| part.to = Some(page));
+        self
     }
 }
 

@@ -13,10 +13,10 @@ use crate::console::component::{
     Action, Card, Cell, Facts, Table, Text, Tone, View, capital, counted, figure, headcount,
 };
 use crate::console::group::list::exemption_pill;
-use crate::console::group::{link_page, load, may_change, page_of, role};
+use crate::console::group::{link_page, load, page_of, role};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::Route;
-use crate::console::shared::url::{address, segment};
+use crate::console::shared::url::segment;
 use crate::console::{application, people, setting, source};
 
 pub(super) fn routes() -> Vec<Route> {
@@ -29,9 +29,9 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let actions = [
         below("Allow in application", "allow").first().when(cx.may::<EditApplication>()),
         below("Link to sync source", "link")
-            .when(group.origin.is_none() && may_change::<LinkGroup>(&cx)),
-        below("Rename", "rename").when(may_change::<RenameGroup>(&cx)),
-        below("Delete", "delete").dangerous().when(may_change::<RemoveGroup>(&cx)),
+            .when(group.origin.is_none() && cx.may_for_all::<LinkGroup>()),
+        below("Rename", "rename").when(cx.may_for_all::<RenameGroup>()),
+        below("Delete", "delete").dangerous().when(cx.may_for_all::<RemoveGroup>()),
     ];
     let view = View { state: exemption_pill(&group), ..View::new(&name) };
     let view = view.offering(actions.into_iter().flatten());
@@ -48,7 +48,7 @@ fn notices(cx: &ConsoleRequest, group: &GroupView) -> Vec<Text> {
     let offer = |notice: Text, label: &'static str, to: String, is_offered: bool| {
         if is_offered { notice.link(label, to) } else { notice }
     };
-    let (mut notices, may_link) = (Vec::new(), may_change::<LinkGroup>(cx));
+    let (mut notices, may_link) = (Vec::new(), cx.may_for_all::<LinkGroup>());
     if let Some(origin) = group.origin.as_ref().filter(|origin| origin.missing) {
         let notice = Text::notice(
             Tone::Bad,
@@ -86,7 +86,7 @@ fn notices(cx: &ConsoleRequest, group: &GroupView) -> Vec<Text> {
 
 fn members(cx: &ConsoleRequest, group: &GroupView) -> Card {
     let page = page_of(&group.name);
-    let all = address("people", [("group", group.name.as_str())]);
+    let all = people::list::page_of(UserStatus::NotDisabled, &group.name);
     let mut facts = vec![("Enabled members", Cell::text(headcount(group.members)).to(all))];
     facts.extend(group.enrolled_percent().map(|share| ("Enrolled", Cell::percent(share))));
     if group.unenrolled() > 0 {
@@ -104,9 +104,9 @@ fn members(cx: &ConsoleRequest, group: &GroupView) -> Card {
     let is_open = !group.is_from_directory();
     let actions = [
         Action::link("Add member", format!("{page}/add-member"))
-            .when(is_open && may_change::<AddGroupMember>(cx)),
+            .when(is_open && cx.may_for_all::<AddGroupMember>()),
         Action::link("Remove member", format!("{page}/remove-member"))
-            .when(is_open && may_change::<RemoveGroupMember>(cx)),
+            .when(is_open && cx.may_for_all::<RemoveGroupMember>()),
     ];
     let hint = (!is_open).then(|| {
         Text::quiet(

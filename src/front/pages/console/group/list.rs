@@ -3,6 +3,7 @@
 use axum::routing::get;
 use watchword_api::{
     AddGroup, GroupOrder, GroupQuery, GroupView, ListGroups, ListSources, SourceView, SyncGroups,
+    UserStatus,
 };
 use watchword_sign_in::PageResult;
 
@@ -10,7 +11,8 @@ use crate::console::component::{
     Action, Actions, Card, Cell, Field, Form, SORTING, Table, Tone, View, counted, figure,
     is_descending,
 };
-use crate::console::group::{may_change, page_of};
+use crate::console::group::page_of;
+use crate::console::people;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::Route;
 use crate::console::shared::url::address;
@@ -57,8 +59,8 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let actions = [
         Action::link("Sync from directory", "groups/sync")
             .first()
-            .when(may_change::<SyncGroups>(&cx)),
-        Action::link("Create group", "groups/add").when(may_change::<AddGroup>(&cx)),
+            .when(cx.may_for_all::<SyncGroups>()),
+        Action::link("Create group", "groups/add").when(cx.may_for_all::<AddGroup>()),
     ];
     let view = View::new("Groups").offering(actions.into_iter().flatten());
     let card = Card::new(counted(groups.total.unwrap_or_default() as u64, "group", "groups"));
@@ -81,9 +83,11 @@ fn row(group: &GroupView) -> Vec<Cell> {
         Some(origin) => Cell::text(&origin.source),
         None => Cell::text("Local"),
     };
+    let members =
+        Cell::number(group.members).to(people::list::page_of(UserStatus::NotDisabled, &group.name));
     let members = match group.waiting {
-        0 => Cell::number(group.members),
-        waiting => Cell::number(group.members).note(format!("{} pending removal", figure(waiting))),
+        0 => members,
+        waiting => members.note(format!("{} pending removal", figure(waiting))),
     };
     let applications: Vec<_> = group.applications().collect();
     let roles: Vec<_> = group.roles.iter().map(|grant| grant.role.as_str()).collect();

@@ -8,7 +8,7 @@ mod list;
 mod role;
 mod sync;
 
-use watchword_api::{GroupView, Operation, ShowGroup};
+use watchword_api::{GroupView, ShowGroup};
 use watchword_sign_in::PageError;
 
 use crate::console::shared::request::ConsoleRequest;
@@ -39,10 +39,4 @@ fn link_page(name: &str, source: &str, entry: &str) -> String {
 
 async fn load(cx: &ConsoleRequest, name: &str) -> Result<GroupView, PageError> {
     cx.call(ShowGroup { name: name.to_owned() }).await
-}
-
-/// Whether the administrator may call `O` for a group. A role for some groups changes none.
-fn may_change<O: Operation>(cx: &ConsoleRequest) -> bool {
-    let is_limited = |name: &str| cx.caller.limited.iter().any(|limited| limited == name);
-    cx.may::<O>() && !O::DECLARATION.permissions().any(|permission| is_limited(permission.name()))
 }

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use axum::routing::get;
 use futures::FutureExt;
 use watchword_api::{
-    CountPeople, ListAttempts, ListCampaigns, ListSources, ListUsers, MemberFilter, MethodType,
-    Page, PeopleCount, PeopleReport, UserFilter, UserOrder, UserStatus, UserView,
+    CountPeople, CoverageFilter, ListAttempts, ListCampaigns, ListSources, ListUsers, MemberFilter,
+    MethodType, Page, PeopleCount, PeopleReport, UserFilter, UserOrder, UserStatus, UserView,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -16,17 +16,17 @@ use crate::console::component::{
 };
 use crate::console::people::groups::KnownGroups;
 use crate::console::people::{bulk, job, person};
-use crate::console::search;
 use crate::console::shared::csv_export;
 use crate::console::shared::csv_export::CsvChunk;
 use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::Route;
 use crate::console::shared::url::address;
+use crate::console::{campaign, search};
 
 const ROWS: usize = 50;
 /// The parameters that select people.
-pub(crate) const FILTERS: [&str; 9] = [
+pub(crate) const FILTERS: [&str; 11] = [
     "q",
     "status",
     "group",
@@ -34,11 +34,14 @@ pub(crate) const FILTERS: [&str; 9] = [
     "source",
     "campaign",
     "progress",
+    "losing",
+    "coverage",
     "unused_days",
     "inactive_days",
 ];
 /// Those of them that are shown on demand.
-const RARE_FILTERS: [&str; 5] = ["source", "campaign", "progress", "unused_days", "inactive_days"];
+const RARE_FILTERS: [&str; 7] =
+    ["source", "campaign", "progress", "losing", "coverage", "unused_days", "inactive_days"];
 /// The parameter that demands them.
 const MORE: &str = "more";
 /// With more groups, people type the name of one.
@@ -72,7 +75,15 @@ pub(crate) fn label(status: UserStatus) -> &'static str {
         UserStatus::Inactive => "Inactive for 30 days",
         UserStatus::Guessed => "Passcode guessing detected",
         UserStatus::Dormant => "Disabled for inactivity",
+        UserStatus::NotDisabled => "Not disabled",
+        UserStatus::Synced => "Synced",
+        UserStatus::Deprovisioned => "Deprovisioned",
     }
+}
+
+/// The page with the users in one part of the MFA coverage.
+pub(crate) fn coverage_page(part: CoverageFilter) -> String {
+    address("people", [("coverage", part.as_str())])
 }
 
 /// One page of the people whom `filter` selects.
@@ -105,6 +116,8 @@ pub(crate) fn user_filter(filter: &FormData) -> Result<UserFilter, PageError> {
         inactive_days: filter.optional_parsed("inactive_days")?,
         // These stay in the form when its campaign is cleared.
         progress: filter.optional_choice("progress")?.filter(|_| campaign.is_some()),
+        losing: filter.text("losing").filter(|_| campaign.is_some()),
+        coverage: filter.optional_choice("coverage")?,
         sort: sort.filter(|order| *order != UserOrder::Campaign || campaign.is_some()),
         campaign,
         descending,
@@ -233,7 +246,11 @@ fn least_used(user: &UserView, _: &FormData) -> Cell {
 
 fn campaign_progress(user: &UserView, filter: &FormData) -> Cell {
     let own = user.campaigns.iter().find(|it| it.name.eq_ignore_ascii_case(filter.get("campaign")));
-    own.map(|it| Cell::text(if it.done { "Done" } else { "Remaining" })).unwrap_or_default()
+    match own {
+        Some(own) if own.done => Cell::text("Done"),
+        Some(own) => Cell::text("Remaining").note(campaign::email_problem(own)),
+        None => Cell::default(),
+    }
 }
 
 fn has_rare_filters(cx: &ConsoleRequest) -> bool {
@@ -251,7 +268,12 @@ async fn rare_filters(cx: &ConsoleRequest) -> Result<Vec<Field>, PageError> {
     sources.extend(cx.query.text("source").filter(|name| name != "local"));
     let sources = sources.iter().map(|name| (name.as_str(), name.as_str()));
     let campaigns = campaigns.iter().map(|it| (it.name.as_str(), it.name.as_str()));
-    let progress = MemberFilter::ALL.map(|it| (it.as_str(), progress_label(it)));
+    let progress = MemberFilter::ALL.map(|it| (it.as_str(), it.label()));
+    let coverage = CoverageFilter::ALL.map(|it| (it.as_str(), coverage_label(it)));
+    let losing = cx
+        .query
+        .given("losing")
+        .map(|name| Field::choice("losing", "Would lose access to", [("", "Any"), (name, name)]));
     let inactive = days_field("inactive_days", "No sign-in for");
     let fields = [
         Field::choice(
@@ -261,22 +283,28 @@ async fn rare_filters(cx: &ConsoleRequest) -> Result<Vec<Field>, PageError> {
         ),
         Field::choice("campaign", "Campaign", [("", "Any")].into_iter().chain(campaigns)),
         Field::choice("progress", "Progress", [("", "Any")].into_iter().chain(progress)),
+        Field::choice("coverage", "Strongest method", [("", "All")].into_iter().chain(coverage)),
         days_field("unused_days", "Method unused for"),
         Field::hidden(MORE, "yes"),
     ];
-    Ok(fields.into_iter().chain(cx.may::<ListAttempts>().then_some(inactive)).collect())
+    Ok(fields
+        .into_iter()
+        .chain(losing)
+        .chain(cx.may::<ListAttempts>().then_some(inactive))
+        .collect())
 }
 
 pub(super) fn days_field(name: &str, label: &str) -> Field {
     Field::number(name, label, 1..=u16::MAX.into(), "days").optional()
 }
 
-fn progress_label(filter: MemberFilter) -> &'static str {
-    match filter {
-        MemberFilter::Remaining => "Remaining",
-        MemberFilter::Done => "Done",
-        MemberFilter::NoEmail => "No email address",
-        MemberFilter::LosingAccess => "Would lose access",
+fn coverage_label(part: CoverageFilter) -> &'static str {
+    match part {
+        CoverageFilter::Enrolled => "Any method",
+        CoverageFilter::Passkey => "Passkey",
+        CoverageFilter::App => "Push, authenticator app or token",
+        CoverageFilter::Phone => "SMS or voice only",
+        CoverageFilter::Unenrolled => "Not enrolled",
     }
 }
 

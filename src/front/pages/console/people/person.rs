@@ -11,7 +11,7 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, CardColumns, Cell, Live, Table, Tabs, Tone, View, capital,
+    Action, Actions, Card, CardColumns, Cell, Live, Table, Tabs, Text, Tone, View, capital,
 };
 use crate::console::people::help_desk::HelpActions;
 use crate::console::people::{
@@ -90,6 +90,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         }
         loaded => loaded?,
     };
+    let cx = if person.user.protected { cx.only_showing() } else { cx };
     let user = || Some(person.username());
     let attempts = |limit, events| {
         let query = AttemptQuery { user: user(), limit: Some(limit), events, ..Default::default() };
@@ -140,6 +141,13 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let view =
         view.with_all(guesses::notice(&cx, &person)).with_all(guesses::checked_twice(&person));
     let view = view.with_all(annotation::hold_notice(&person));
+    let view = view.with_all(user.protected.then(|| {
+        Text::notice(
+            Tone::Plain,
+            "This user is an administrator.",
+            "Only an owner can make changes.",
+        )
+    }));
     let pass = recovery.access_pass.as_ref().or(recovery.used_access_pass.as_ref());
     let wide = [
         pass.map(|pass| access_pass::card(&cx, &person, pass)),
@@ -159,7 +167,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let narrow = [
         Some(account::profile_card(&cx, &person)),
         annotation::card(&cx, &person),
-        memberships::card(&person),
+        memberships::card(&cx, &person),
         browsers::card(&cx, &person, &remembered.unwrap_or_default()),
         confirmations.map(|all| Card::new("Confirmations").with(confirmed(&all))),
     ];
@@ -257,9 +265,10 @@ pub(crate) fn is_everyday(device: &DeviceView) -> bool {
     !matches!(device.kind, DeviceType::Recovery | DeviceType::Questions)
 }
 
-/// Whether a sync source has made an invitation that no mail server has accepted yet.
+/// Whether the user has an invitation whose email no mail server has accepted yet.
 pub(crate) fn has_unsent_invitation(user: &UserView) -> bool {
-    user.invited_until.is_some() && user.source.as_ref().is_some_and(|it| it.invitation_unsent)
+    let of_source = user.source.as_ref().is_some_and(|it| it.invitation_unsent);
+    user.invited_until.is_some() && (of_source || user.invitation_unsent.is_some())
 }
 
 /// Whether the person can sign in, in a word.

@@ -207,10 +207,7 @@ async fn enrolment(cx: ConsoleRequest) -> PageResult {
         false => ("All users", ["Users", "Not enrolled", "SMS or voice only"]),
     };
     let row = |(group, count): (&str, &PeopleCount)| {
-        let some = |status| {
-            Cell::number(count.of(status))
-                .to((count.of(status) > 0).then(|| people::list::page_of(status, group)))
-        };
+        let some = |status| Cell::number(count.of(status)).to(people::list::page_of(status, group));
         let active = count.of(UserStatus::NotDisabled);
         let name = Cell::text(if group.is_empty() { all } else { group });
         let share = share(active - count.of(UserStatus::Unenrolled), active);
@@ -265,17 +262,17 @@ async fn moving(cx: ConsoleRequest) -> PageResult {
         return csv_export::table("moving", &table);
     }
     let MoveReport { moved, waiting, stranded, .. } = report;
-    let rows = match status {
-        Some(MoveStatus::Waiting) => waiting,
-        Some(MoveStatus::Stranded) => stranded,
-        Some(MoveStatus::Moved) => moved,
-        None => moved + waiting + stranded,
+    let users_with = |status| match status {
+        MoveStatus::Waiting => waiting,
+        MoveStatus::Stranded => stranded,
+        MoveStatus::Moved => moved,
     };
-    let counts = [
-        ("Migrated", format!("{moved} of {}", moved + waiting + stranded)),
-        ("Using legacy MFA server", waiting.to_string()),
-        ("Invitation required", stranded.to_string()),
-    ];
+    let rows = status.map_or(moved + waiting + stranded, users_with);
+    let count = |(status, label, _): (MoveStatus, &str, _)| {
+        let list = address(&cx.path, [("status", status.as_str())]);
+        (label.to_owned(), Cell::number(users_with(status)).to(list))
+    };
+    let counts = MOVE_STATUSES.map(count);
     let applications = report.applications.iter().map(|one| {
         let (server, period) = (&one.old_server.directory, one.old_server.period());
         vec![Cell::text(&one.name), Cell::text(server), Cell::text(capital(&period))]
@@ -293,7 +290,7 @@ async fn moving(cx: ConsoleRequest) -> PageResult {
         "Users are permanently migrated once their first method is registered. Disabled \
              users are excluded.",
     )
-    .with(Card::of(Facts::new(counts)).with_all(applications))
+    .with(Card::of(Facts::of_cells(counts)).with_all(applications))
     .with(Form::filter(&cx, [who.value(chosen)]));
     cx.show(if report.is_complete { view } else { view.with(still_counting()) }.with(people))
 }

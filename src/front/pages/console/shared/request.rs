@@ -241,6 +241,19 @@ impl ConsoleRequest {
         self.may::<AddUser>() && !self.is_limited(AddUser::NEEDS)
     }
 
+    /// The same request for a page about a user whom the administrator may see, but not change.
+    pub(in crate::console) fn only_showing(mut self) -> Self {
+        let shows =
+            |name: &String| Permission::ALL.iter().any(|it| it.name() == name && it.only_shows());
+        self.caller.permissions.retain(shows);
+        self
+    }
+
+    /// Whether the administrator may call an operation that a role for some groups may not.
+    pub(in crate::console) fn may_for_all<O: Operation>(&self) -> bool {
+        self.may::<O>() && !O::DECLARATION.permissions().any(|it| self.is_limited(it))
+    }
+
     /// Whether the administrator has this permission only for some groups.
     pub(in crate::console) fn is_limited(&self, permission: Permission) -> bool {
         self.caller.limited.iter().any(|one| one == permission.name())
