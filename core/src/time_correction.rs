@@ -217,6 +217,7 @@ impl State {
             kept.reminders = self.activations.reminders.clone();
         }
         self.activations = kept;
+        self.void_queued_invitations();
         for (&campaign, _) in self.campaigns.records.clone().iter() {
             self.follow_campaign_codes(campaign);
         }

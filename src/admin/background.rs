@@ -13,11 +13,10 @@ use watchword_domain_operations::cluster::upgrade_schedule::UpgradeFinisher;
 use watchword_domain_operations::https::leader::CertificateRenewal;
 use watchword_domain_provisioning::directory::health::watch_directories;
 use watchword_domain_provisioning::sync::leader::SyncSchedule;
-use watchword_domain_users::campaign::reminder::ReminderSender;
-use watchword_domain_users::campaign::sender::{CampaignSender, Campaigner};
-use watchword_domain_users::self_service::notice::ChangeNotifier;
+use watchword_domain_users::campaign::progress::ProgressRecorder;
 
 use crate::metrics::SourceGauges;
+use crate::outbox::OutboxSender;
 use crate::{Admin, HttpsServed};
 
 macro_rules! tasks {
@@ -37,7 +36,7 @@ macro_rules! tasks {
 }
 
 tasks! {
-    Sync, Campaigns, Reminders, Notices, Fingerprints, KeyOwners, LapsedGrants, Reports, Syslog,
+    Sync, Campaigns, Outbox, Fingerprints, KeyOwners, LapsedGrants, Reports, Syslog,
     Upgrade, Certificate, Jobs, Logouts, Disconnects, SamlKey, Directories, Declaration, Alerts,
 }
 
@@ -58,9 +57,10 @@ impl Admin {
                 services.sources.sync.offer_fetching();
                 leader.lead(SyncSchedule::new(services.sources.sync.clone())).await;
             }
-            BackgroundTask::Campaigns => leader.lead(CampaignSender::new(self.campaigner())).await,
-            BackgroundTask::Reminders => leader.lead(ReminderSender::new(self.campaigner())).await,
-            BackgroundTask::Notices => leader.lead(ChangeNotifier { caller }).await,
+            BackgroundTask::Campaigns => leader.lead(ProgressRecorder { replica }).await,
+            BackgroundTask::Outbox => {
+                OutboxSender::new(&caller, services.outbox.clone()).run().await
+            }
             BackgroundTask::Fingerprints => leader.lead(self.fingerprinter.clone()).await,
             BackgroundTask::KeyOwners => leader.lead(KeyOwnerLookup { replica }).await,
             BackgroundTask::LapsedGrants => leader.lead(GrantSweeper { replica }).await,
@@ -122,9 +122,5 @@ impl Admin {
     /// Whether a failover drill makes a load balancer's health check for RADIUS fail now.
     pub fn fails_radius_check(&self) -> bool {
         self.logins.observations.gateways.drill.fails_health_check()
-    }
-
-    fn campaigner(&self) -> Campaigner {
-        Campaigner::new(self.replica.clone(), self.reach.deliveries.clone())
     }
 }

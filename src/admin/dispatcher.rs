@@ -23,6 +23,7 @@ use watchword_domain_users::{
 };
 
 use crate::alert::gauge::AlertGauges;
+use crate::outbox::Records;
 use crate::setup::public_port::PublicPort;
 use crate::{Admin, Hook, Host, NodeDeclaration, PeopleReader};
 
@@ -57,6 +58,7 @@ pub struct Services {
     pub(crate) declaration: DeclaredNode,
     pub(crate) public_port: Arc<PublicPort>,
     pub(crate) alert_gauges: AlertGauges,
+    pub(crate) outbox: Records,
 }
 
 impl Dispatcher {
@@ -69,9 +71,9 @@ impl Dispatcher {
         let deliveries = &backends.deliveries;
         let data_dir = setup.host.data_dir.as_deref();
         let reader = setup.people_reader.clone().unwrap_or_else(|| backends.directories.clone());
-        let sync = Arc::new(Synchroniser::new(replica.clone(), reader, deliveries.clone()));
+        let sync = Arc::new(Synchroniser::new(replica.clone(), reader));
         Self(Arc::new(Services {
-            jobs: Jobs::new(replica.clone(), deliveries.clone(), data_dir, stop.clone()),
+            jobs: Jobs::new(replica.clone(), data_dir, stop.clone()),
             previews: Previews::default(),
             request_log: RequestLog::default(),
             sources: Sources { sync: sync.clone() },
@@ -86,6 +88,7 @@ impl Dispatcher {
             declaration: setup.declaration.clone().into(),
             public_port: Arc::default(),
             alert_gauges: AlertGauges::default(),
+            outbox: Records::default(),
         }))
     }
 

@@ -23,6 +23,7 @@ pub mod hook;
 pub mod host;
 mod leader_task;
 pub mod mail;
+pub mod outbox;
 mod repetition;
 mod replica;
 pub mod search;

@@ -67,6 +67,14 @@ impl Replica {
         done(self.until_known(false, || self.cluster.propose(command.clone())).await?)
     }
 
+    /// The same for a change that another leader or an administrator may have made needless.
+    pub async fn propose_unless_overtaken(&self, command: Command) -> Result<()> {
+        match self.propose_alone(command).await {
+            Err(AdminError::Refused(watchword_core::Refusal::NoChange)) => Ok(()),
+            proposed => proposed,
+        }
+    }
+
     /// Proposes, and proposes again while the outcome is unknown. That is safe only for signed
     /// changes, which the state makes once.
     pub async fn until_known<T, F: Future<Output = Result<T, ProposeError>>>(

@@ -153,6 +153,7 @@ modules! {
     system::source_run,
     system::scim,
     system::provider,
+    system::outbox,
     system::setting,
     system::configuration,
     system::setup,

@@ -84,6 +84,7 @@ pub use out_of_band::app::{
 };
 pub use out_of_band::app_question::{ApprovalRequest, StandardQuestion, help_desk_question};
 pub use out_of_band::app_token::app_key_text;
+pub use out_of_band::fraud_mail::fraud_mail;
 pub use out_of_band::letters::{fraud_letter, refusal_letter};
 pub use out_of_band::provider_callback::ProviderCallback;
 pub use out_of_band::voice_webhook::test_call_url;

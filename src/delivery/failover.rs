@@ -9,8 +9,8 @@
 //! | "not now" | the same, and retries while there is time | last until it accepts messages again |
 //!
 //! "Last" means that the provider is asked after the others. An SMS or a call that a provider may
-//! have accepted is never repeated. A mail or a push may be, because a second one does no harm. If
-//! an app does not accept pushes any more, no other provider is asked.
+//! have accepted is never repeated here, and neither is a mail. A push may be, because a second one does
+//! no harm. If an app does not accept pushes any more, no other provider is asked.
 //!
 //! A provider that is last raises an alert. So does one that refuses several recipients in a row,
 //! whatever cause it gives: some blame the recipient for a wrong sender or an ended contract.
@@ -24,6 +24,7 @@ use watchword_core::id::ProviderId;
 use watchword_core::provider::Provider;
 use watchword_core::user::device::Phone;
 
+use super::mail::MailTimeouts;
 use super::message::{AnyCarrier, Message};
 use super::{CallError, CallOutcome, Fault, ProviderError, relay};
 use watchword_base::clock;
@@ -77,10 +78,15 @@ impl Carrier {
         Self { asked, timeout, health, busy_until, refusals, asked_at }
     }
 
-    pub(super) async fn send(&self, name: &str, message: &Message) -> Result<(), ProviderError> {
+    pub(super) async fn send(
+        &self,
+        name: &str,
+        message: &Message,
+        timeouts: MailTimeouts,
+    ) -> Result<(), ProviderError> {
         let sent = match &self.asked {
-            Sender::Here(client) => client.send(message).await,
-            Sender::There(host) => host.send(message).await,
+            Sender::Here(client) => client.send(message, timeouts).await,
+            Sender::There(host) => host.send(message, timeouts).await,
         };
         self.note(name, sent.as_ref().err());
         self.count_refusal(message.recipient(), sent.as_ref().err());
@@ -134,7 +140,7 @@ impl Carrier {
                 *self.busy_until() = clock::monotonic().saturating_add(after);
                 Ok(())
             }
-            Some(error) if error.fault() != Fault::Recipient => Err(error),
+            Some(error) if !error.fault().is_about_recipient() => Err(error),
             _ => Ok(()),
         };
         self.health.note(&name, &answered);
@@ -209,7 +215,11 @@ impl<'a> Candidates<'a> {
     /// Plans a retry with a provider that has not accepted the message, if that can help and there
     /// is time.
     pub(super) fn again(&mut self, turn: Candidate<'a>, error: &ProviderError) {
-        let Fault::Moment { after_ms } = error.fault() else { return };
+        let after_ms = match error.fault() {
+            Fault::Moment { after_ms } => after_ms,
+            Fault::Deferred => None,
+            Fault::Recipient | Fault::Ours | Fault::Theirs => return,
+        };
         let is_silent = matches!(error, ProviderError::Connect(_));
         // An unreachable provider gets one retry, and none if it was already down. Otherwise each
         // login would lose this time.

@@ -16,6 +16,8 @@ use watchword_keys::tls::{CertificateProblem, TrustError};
 pub enum Fault {
     /// The recipient or the message. The provider may accept the next one.
     Recipient,
+    /// The same, but only for now: its server greylists, or its mailbox is full.
+    Deferred,
     /// Our settings: the provider's account, password or address is wrong. It accepts nothing until
     /// an administrator corrects that.
     Ours,
@@ -111,6 +113,11 @@ impl Fault {
     /// A retry can help. The provider has not said when.
     pub(super) const NOT_NOW: Self = Self::Moment { after_ms: None };
 
+    /// Whether the provider may accept a message to somebody else.
+    pub fn is_about_recipient(self) -> bool {
+        matches!(self, Self::Recipient | Self::Deferred)
+    }
+
     /// The cause of an HTTP answer that is no success (RFC 9110 section 15, RFC 6585 section 4). A
     /// recipient can cause some of them, such as 403 for a country that the provider does not
     /// serve. These must not count against the provider.
@@ -147,7 +154,7 @@ impl ProviderError {
             Self::Refused { setting: Some(setting), .. } | Self::InvalidSetting(setting, _) => {
                 Some(*setting)
             }
-            _ => (self.fault() == Fault::Recipient).then_some(ProviderSetting::Recipient),
+            _ => self.fault().is_about_recipient().then_some(ProviderSetting::Recipient),
         }
     }
 

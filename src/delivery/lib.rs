@@ -4,7 +4,7 @@
 //! Before anything is sent, the log records the providers to ask and the node that asks them. So no
 //! other node sends it too. This crate does not send an SMS twice, nor call twice: it tries the
 //! next provider only if the one before has certainly not accepted the message; see `failover`.
-//! Mails and pushes may arrive twice, because that does no harm.
+//! The same holds for a mail: the outbox decides whether to repeat one that may have arrived.
 //!
 //! The node asks a provider itself, or through a delivery host that can reach the internet; see
 //! `relay`.
@@ -46,6 +46,7 @@ pub use failure_cause::{Fault, ProviderError, ProviderSetting};
 pub use http::percent_encoded;
 pub use http_client::{HttpClient, HttpConnector, HttpResponse};
 use last_provider::LastProviders;
+use mail::MailTimeouts;
 pub use mail::is_address as is_mail_address;
 pub use mail::reply::{Reply as SmtpReply, Step as SmtpStep};
 use message::{AnyCarrier, Connectors, ProviderAccess};
@@ -326,7 +327,7 @@ impl Deliveries {
                 Message::Push { .. } => self.pushes.acquire().await.ok(),
                 Message::Text(_) | Message::Mail { .. } | Message::Alert(_) => None,
             };
-            let sent = turn.carrier.send(name, message).await;
+            let sent = turn.carrier.send(name, message, MailTimeouts::Short).await;
             drop(permit);
             if let (Message::Text(text), Ok(()) | Err(ProviderError::Unknown(_))) = (message, &sent)
             {
@@ -347,6 +348,22 @@ impl Deliveries {
             }
         }
         Err(failure)
+    }
+
+    /// Gives `message` to one provider, once. Nobody waits for it, so a mail server gets all the time that
+    /// RFC 5321 asks for.
+    ///
+    /// # Errors
+    /// When the provider is not known to have accepted it.
+    #[compiled_here]
+    pub async fn send_queued(
+        &self,
+        provider: &ProviderEntry,
+        message: &Message,
+    ) -> Result<(), ProviderError> {
+        let (id, provider) = provider;
+        let carrier = self.carrier(*id, provider)?;
+        carrier.send(&provider.fields.name, &message.plain(), MailTimeouts::Rfc5321).await
     }
 
     /// Notes that the latest SMS to `number` did not arrive. The next one goes to another provider

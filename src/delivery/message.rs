@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use rusmpp::extra::encoding::gsm7bit::Gsm7BitUnpacked;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 use watchword_core::id::ProviderId;
@@ -11,6 +12,7 @@ use watchword_core::user::device::Phone;
 use zeroize::Zeroizing;
 
 use super::http_client::{HttpClient, HttpConnector};
+use super::mail::MailTimeouts;
 use super::proxy::Proxy;
 use super::redact::redact;
 use super::sms_report::SmsReport;
@@ -67,6 +69,14 @@ impl Message {
         }
     }
 
+    /// How often it counts against a provider's limits.
+    pub fn units(&self) -> u32 {
+        match self {
+            Self::Text(text) => u32::try_from(text.segments()).unwrap_or(u32::MAX),
+            Self::Mail { .. } | Self::Push { .. } | Self::Alert(_) => 1,
+        }
+    }
+
     /// The same message without control characters.
     pub(super) fn plain(&self) -> Self {
         let mut message = self.clone();
@@ -113,6 +123,31 @@ pub struct Sms {
     /// Empty: none.
     #[serde(default)]
     pub reports: String,
+    /// For how many seconds it is of use. A provider that cannot deliver it by then drops it.
+    #[serde(default)]
+    pub valid_seconds: Option<u64>,
+}
+
+impl Sms {
+    /// One without reports and without an end.
+    pub fn new(number: Arc<str>, text: String) -> Self {
+        Self {
+            number,
+            text: Zeroizing::new(text),
+            lost: String::new(),
+            reports: String::new(),
+            valid_seconds: None,
+        }
+    }
+
+    /// Into how many segments a provider splits it (3GPP TS 23.040 section 9.2.3.24.1).
+    fn segments(&self) -> usize {
+        let (length, whole, part) = match Gsm7BitUnpacked::new().encode_to_vec(&self.text) {
+            Ok(septets) => (septets.len(), 160, 153),
+            Err(_) => (self.text.encode_utf16().count(), 70, 67),
+        };
+        if length <= whole { 1 } else { length.div_ceil(part) }
+    }
 }
 
 /// How clients open connections, and where they put events about SMS.
@@ -241,15 +276,21 @@ impl AnyCarrier {
 
     /// Sends a message. Errors get into the log, so this function and the following ones remove
     /// personal data from them.
-    pub(super) async fn send(&self, message: &Message) -> Result<(), ProviderError> {
-        self.try_send(message).await.map_err(ProviderError::redact)
+    pub(super) async fn send(
+        &self,
+        message: &Message,
+        timeouts: MailTimeouts,
+    ) -> Result<(), ProviderError> {
+        self.try_send(message, timeouts).await.map_err(ProviderError::redact)
     }
 
-    async fn try_send(&self, message: &Message) -> Result<(), ProviderError> {
+    async fn try_send(
+        &self,
+        message: &Message,
+        timeouts: MailTimeouts,
+    ) -> Result<(), ProviderError> {
         match (self, message) {
-            (Self::Smpp(client), Message::Text(Sms { number, text, .. })) => {
-                client.text(number, text).await
-            }
+            (Self::Smpp(client), Message::Text(text)) => client.text(text).await,
             (Self::Http(client), Message::Text(text)) => client.text(text).await,
             (Self::WebPush(client), Message::Push { to, text, seconds }) => {
                 client.push(to, text.as_bytes(), Duration::from_secs(*seconds)).await
@@ -263,7 +304,7 @@ impl AnyCarrier {
                 client.push(device, text, Duration::from_secs(*seconds)).await
             }
             (Self::Smtp(client), Message::Mail { to, subject, text, app_url, rich }) => {
-                client.mail(to, subject, (text, rich.as_ref()), app_url).await
+                client.mail(to, subject, (text, rich.as_ref()), app_url, timeouts).await
             }
             (Self::Webhook(webhook, http), Message::Alert(alert)) => {
                 webhook.post(http, alert).await

@@ -38,6 +38,7 @@ impl HttpGateway {
             gateway,
             mail: Default::default(),
             gets_updates: false,
+            limits: Default::default(),
         };
         let provider = Provider { added: name.into(), revision: 1, fields };
         let entry = (ProviderId([name; 16]), Arc::new(provider));
@@ -82,7 +83,7 @@ fn deliveries() -> (Deliveries, tempfile::TempDir) {
 fn message() -> Message {
     let (lost, reports) = (String::new(), String::new());
     let text = Zeroizing::new("123456".to_owned());
-    Message::Text(Sms { number: "+493022730000".into(), text, lost, reports })
+    Message::Text(Sms { number: "+493022730000".into(), text, lost, reports, valid_seconds: None })
 }
 
 #[tokio::test]

@@ -11,7 +11,7 @@ use watchword_core::limits::URL_BYTES_MAX;
 use watchword_core::provider::WebhookFormat;
 use zeroize::Zeroizing;
 
-use super::http_client::HttpClient;
+use super::http_client::{HttpClient, HttpResponse};
 use super::url::{HttpUrl, UrlError};
 use super::{Fault, ProviderError, malformed};
 
@@ -47,6 +47,9 @@ pub struct Alert {
     pub time: String,
     /// The name of the organisation whose cluster sends it.
     pub source: String,
+    /// The id of that cluster. Unlike the name, it never changes, and no other cluster has it.
+    #[serde(default)]
+    pub cluster: String,
     /// Whether it keeps people from logging in, or soon may.
     pub is_critical: bool,
     /// `None` for a webhook that gets no updates.
@@ -129,12 +132,17 @@ impl Webhook {
 
     pub(super) async fn post(&self, http: &HttpClient, alert: &Alert) -> Result<(), ProviderError> {
         let request = Request::post(&self.url.uri).header(CONTENT_TYPE, "application/json");
-        self.send(http, request, self.body(alert).to_string()).await
+        self.send(http, request, self.body(alert).to_string()).await.map(drop)
     }
 
     /// Requests the URL with GET, which every heartbeat monitor accepts.
     pub(super) async fn ping(&self, http: &HttpClient) -> Result<(), ProviderError> {
-        self.send(http, Request::get(&self.url.uri), String::new()).await
+        let answer = self.send(http, Request::get(&self.url.uri), String::new()).await?;
+        // Healthchecks answers 200 also for a ping that it ignores: "OK (not found)", "OK (rate limited)".
+        if answer.body.starts_with(b"OK (") {
+            return Err(refusal(&answer));
+        }
+        Ok(())
     }
 
     async fn send(
@@ -142,7 +150,7 @@ impl Webhook {
         http: &HttpClient,
         mut request: Builder,
         body: String,
-    ) -> Result<(), ProviderError> {
+    ) -> Result<HttpResponse, ProviderError> {
         if let Some(pair) = &self.url.credentials {
             request = request.header(AUTHORIZATION, format!("Basic {}", BASE64.encode(pair)));
         }
@@ -153,15 +161,12 @@ impl Webhook {
             ProviderError::Unknown(why) => ProviderError::Connect(std::io::Error::other(why)),
             error => error,
         })?;
-        if answer.status.is_success() {
-            return Ok(());
-        }
-        let said = format!("{}: {}", answer.status, answer.said());
-        Err(ProviderError::refused(Fault::Ours, said))
+        if answer.status.is_success() { Ok(answer) } else { Err(refusal(&answer)) }
     }
 
     fn body(&self, alert: &Alert) -> Value {
-        let Alert { kind, code, subject, text, time, source, is_critical, status, .. } = alert;
+        let Alert { kind, code, subject, text, time, source, cluster, is_critical, status, .. } =
+            alert;
         let with_fields = |mut body: Value| {
             if let Some(body) = body.as_object_mut() {
                 let fields = [
@@ -196,7 +201,7 @@ impl Webhook {
             WebhookFormat::PagerDuty => json!({
                 "routing_key": self.routing_key.as_str(),
                 "event_action": if *status == Some(AlertStatus::Resolved) { "resolve" } else { "trigger" },
-                "dedup_key": shortened(&format!("watchword {source} {kind} {subject}"), DEDUP_KEY_MAX),
+                "dedup_key": shortened(&format!("watchword {cluster} {kind} {subject}"), DEDUP_KEY_MAX),
                 "payload": {
                     "summary": shortened(text, SUMMARY_MAX),
                     "source": source,
@@ -210,6 +215,10 @@ impl Webhook {
     }
 }
 
+fn refusal(answer: &HttpResponse) -> ProviderError {
+    ProviderError::refused(Fault::Ours, format!("{}: {}", answer.status, answer.said()))
+}
+
 /// An Adaptive Card. A `TextRun` is no Markdown, so a user's name cannot become a link.
 fn card(title: &str, text: &str) -> Value {
     json!({
@@ -217,7 +226,7 @@ fn card(title: &str, text: &str) -> Value {
         "type": "AdaptiveCard",
         "version": "1.2",
         "body": [
-            {"type": "TextBlock", "text": title, "weight": "Bolder", "wrap": true},
+            {"type": "RichTextBlock", "inlines": [{"type": "TextRun", "text": title, "weight": "Bolder"}]},
             {"type": "RichTextBlock", "inlines": [{"type": "TextRun", "text": text}]},
         ],
     })
@@ -236,12 +245,38 @@ mod tests {
     }
 
     fn body_with(secret: &str, status: Option<AlertStatus>) -> Value {
-        let [kind, subject, text, time, source] =
-            ["node", "2", "<!here> & down", "2027-01-15T08:00:00Z", "Example"].map(str::to_owned);
-        let (code, title) = ("node_down".to_owned(), "Node down".to_owned());
-        let alert =
-            Alert { kind, code, title, subject, text, time, source, is_critical: true, status };
-        Webhook::new(secret, None).expect(secret).body(&alert)
+        Webhook::new(secret, None).expect(secret).body(&Alert { status, ..alert() })
+    }
+
+    fn alert() -> Alert {
+        Alert {
+            kind: "node".to_owned(),
+            code: "node_down".to_owned(),
+            title: "Node down".to_owned(),
+            subject: "2".to_owned(),
+            text: "<!here> & down".to_owned(),
+            time: "2027-01-15T08:00:00Z".to_owned(),
+            source: "Example".to_owned(),
+            cluster: "c1".to_owned(),
+            is_critical: true,
+            status: None,
+        }
+    }
+
+    #[test]
+    fn incident_belongs_to_its_cluster_whatever_that_is_called() {
+        let pager =
+            Webhook::new("https://events.pagerduty.com/v2/enqueue\nkey", None).expect("a URL");
+        let key = |alert: Alert| pager.body(&alert)["dedup_key"].clone();
+        assert_eq!(key(Alert { source: "Renamed".to_owned(), ..alert() }), key(alert()));
+        assert_ne!(key(Alert { cluster: "c2".to_owned(), ..alert() }), key(alert()));
+    }
+
+    #[test]
+    fn teams_gets_no_markdown() {
+        let card = card("*Smith* [x](https://example.org)", "_text_");
+        assert!(!card.to_string().contains("\"TextBlock\""), "{card}");
+        assert_eq!(card["body"][0]["inlines"][0]["text"], "*Smith* [x](https://example.org)");
     }
 
     #[test]

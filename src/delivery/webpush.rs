@@ -1,7 +1,8 @@
 //! Pushes to apps in browsers: Web Push (RFC 8030), encrypted for the app (RFC 8291), signed with
 //! the cluster's key (RFC 8292).
 
-use std::sync::Arc;
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use aws_lc_rs::aead::{AES_128_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
@@ -35,6 +36,8 @@ const SECRET_BYTES: usize = 16;
 const RECORD_BYTES: u32 = 4_096;
 /// How long a signature is valid, in seconds. RFC 8292 section 2 allows a day.
 const SIGNATURE_SECONDS: u64 = 12 * 60 * 60;
+/// How long one is used. Apple asks for no more than one new signature an hour.
+const REUSE_SECONDS: u64 = SIGNATURE_SECONDS / 2;
 
 /// Top-level domains that no public name has (RFC 6761, RFC 6762, and those reserved by ICANN).
 const PRIVATE_DOMAINS: [&str; 5] = ["localhost", "local", "internal", "invalid", "test"];
@@ -104,6 +107,8 @@ pub(super) struct WebPushCarrier {
     services: Arc<[Arc<str>]>,
     contact: Arc<str>,
     key: EcdsaKeyPair,
+    /// The token for each push service, with the second in which it was made.
+    tokens: Mutex<HashMap<String, (u64, String)>>,
 }
 
 /// Makes a new key that signs pushes. It is stored as an account's password: PKCS#8 in base64.
@@ -161,7 +166,8 @@ impl WebPushCarrier {
         let (contact, key) = account
             .and_then(|account| Some((account.0.clone(), signing_key(&account)?)))
             .ok_or_else(no_key)?;
-        Ok(Self { exchange: HttpClient::new(connector, trust, timeout)?, services, contact, key })
+        let exchange = HttpClient::new(connector, trust, timeout)?;
+        Ok(Self { exchange, services, contact, key, tokens: Mutex::default() })
     }
 
     /// Pushes `text` to an app. The service drops it if it cannot deliver it within `of_use`.
@@ -187,8 +193,9 @@ impl WebPushCarrier {
         let message = encrypted(text, &sender, salt, &receiver, &secret);
         let message = message.ok_or_else(|| malformed("cannot encrypt the push notification"))?;
         let key = BASE64URL_NOPAD.encode(self.key.public_key().as_ref());
-        let token =
-            self.token(&origin).ok_or_else(|| malformed("cannot sign with the private key"))?;
+        let token = self
+            .token(&origin, clock::now().seconds())
+            .ok_or_else(|| malformed("cannot sign with the private key"))?;
         let request = Request::post(url)
             .header(AUTHORIZATION, format!("vapid t={token}, k={key}"))
             .header(CONTENT_ENCODING, "aes128gcm")
@@ -206,10 +213,18 @@ impl WebPushCarrier {
         }
     }
 
-    /// Makes a signed JWT that tells the push service at `origin` who sends the push (RFC 8292
-    /// section 2).
-    fn token(&self, origin: &str) -> Option<String> {
-        let expires = clock::now().seconds() + SIGNATURE_SECONDS;
+    /// A signed JWT that tells the push service at `origin` who sends the push (RFC 8292 section 2).
+    fn token(&self, origin: &str, now: u64) -> Option<String> {
+        let mut tokens = self.tokens.lock().unwrap_or_else(PoisonError::into_inner);
+        tokens.retain(|_, (made, _)| now.abs_diff(*made) < REUSE_SECONDS);
+        if !tokens.contains_key(origin) {
+            tokens.insert(origin.to_owned(), (now, self.new_token(origin, now)?));
+        }
+        tokens.get(origin).map(|(_, token)| token.clone())
+    }
+
+    fn new_token(&self, origin: &str, now: u64) -> Option<String> {
+        let expires = now + SIGNATURE_SECONDS;
         let claims = json!({"aud": origin, "exp": expires, "sub": &*self.contact});
         let header = json!({"typ": "JWT", "alg": "ES256"});
         jwt::token(&header, &claims, |text| self.key.sign(&random::generator(), text)).ok()
@@ -285,6 +300,19 @@ mod tests {
 
     fn bytes(text: &str) -> Vec<u8> {
         BASE64URL_NOPAD.decode(text.as_bytes()).expect("base64url")
+    }
+
+    #[test]
+    fn each_push_service_gets_one_token_for_hours() {
+        let connector = HttpConnector::new(watchword_base::connect::over_tcp(), None);
+        let account = Some(("mailto:it@example.org".into(), new_key().expect("a key")));
+        let trust = Trust::Fingerprints([[0; 32]].into());
+        let carrier = WebPushCarrier::new(&connector, [].into(), &trust, account, Duration::ZERO);
+        let carrier = carrier.expect("a carrier");
+        let first = carrier.token("https://a.example", 0);
+        assert_eq!(carrier.token("https://a.example", 3_600), first);
+        assert_ne!(carrier.token("https://b.example", 3_600), first);
+        assert_ne!(carrier.token("https://a.example", REUSE_SECONDS), first);
     }
 
     #[test]

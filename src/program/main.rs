@@ -163,6 +163,8 @@ enum Command {
     /// Manage SMS, voice, push, email and webhook providers
     #[command(subcommand)]
     Provider(notifications::providers::ProviderCommand),
+    /// Show emails and SMS that are waiting or have failed
+    Outbox(notifications::outbox::OutboxArgs),
     /// Preview emails sent to users
     #[command(subcommand)]
     Mail(notifications::mails::MailCommand),
@@ -300,6 +302,7 @@ fn run(command: Command) -> Done {
         Command::Directory(command) => provisioning::directories::run(command),
         Command::Sync(command) => provisioning::sync::run(command),
         Command::Scim(command) => provisioning::scim::run(command),
+        Command::Outbox(args) => notifications::outbox::run(args),
         Command::Provider(command) => notifications::providers::run(command),
         Command::Mail(command) => notifications::mails::run(command),
         Command::Certificate(command) => administration::certificate::run(command),

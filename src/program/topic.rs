@@ -22,7 +22,7 @@ const TOPICS: &[Topic] = &[
         commands: &["application", "policy", "passkey", "key", "signing-key", "dictionary"],
     },
     Topic { heading: "Directories", commands: &["directory", "sync", "scim"] },
-    Topic { heading: "Notifications", commands: &["provider", "mail", "recording"] },
+    Topic { heading: "Notifications", commands: &["provider", "outbox", "mail", "recording"] },
     Topic {
         heading: "Administration",
         commands: &[

@@ -65,6 +65,7 @@ domain_peers=(
 slow_peers=(
   "libnginx-mod-stream /usr/lib/nginx/modules/ngx_stream_module.so"
   "pebble pebble"
+  "postfix /usr/sbin/postfix"
   "tinyproxy-bin tinyproxy"
   "bind9-dnsutils nsupdate"
   "libsnmp40 /usr/share/doc/libsnmp40"

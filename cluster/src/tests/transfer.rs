@@ -139,6 +139,7 @@ pub(super) fn recorded_user(number: u64) -> Command {
         command: Box::new(AddUser { profile, ..user }.into()),
         origin: Default::default(),
         file: None,
+        job: None,
     }
     .into()
 }

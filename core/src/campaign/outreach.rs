@@ -297,7 +297,11 @@ impl State {
     }
 
     /// Those who miss the deadline need their code most, so it outlasts that by the life of an invitation.
-    pub(crate) fn code_expiry(&self, campaign: CampaignId, issuer: Option<Issuer>) -> Option<Timestamp> {
+    pub(crate) fn code_expiry(
+        &self,
+        campaign: CampaignId,
+        issuer: Option<Issuer>,
+    ) -> Option<Timestamp> {
         let from = self.campaign(campaign)?.deadline.max(self.time);
         Some(self.capped_expiry(issuer, from.plus_ms(self.settings.invitation_days() * DAY_MS)))
     }

@@ -19,8 +19,8 @@ impl State {
 
     /// The last name of an application that was removed.
     pub fn removed_client_name(&self, client: ClientId) -> Option<&Arc<str>> {
-        let own = self.former_client_names.range((client, 0)..=(client, u64::MAX));
-        own.last().map(|(_, name)| name).filter(|_| self.client(client).is_none())
+        let mut own = self.former_client_names.range((client, 0)..=(client, u64::MAX));
+        own.next_back().map(|(_, name)| name).filter(|_| self.client(client).is_none())
     }
 
     /// The removed applications whose names are known.

@@ -252,7 +252,11 @@ impl Change {
             changes.push(FieldChange { field: "reverts".into(), before: None, after });
         }
         if let Some(job) = &self.job {
-            changes.push(FieldChange { field: "job".into(), before: None, after: Some(job.clone()) });
+            changes.push(FieldChange {
+                field: "job".into(),
+                before: None,
+                after: Some(job.clone()),
+            });
         }
         if let Some((edit, old)) = user_edit.zip(edited_user) {
             state.note_unconfirmed(edit, &old, self.file);

@@ -482,7 +482,7 @@ layouts! { V6:
         3 => Campaign(CampaignId),
         4 => Notice(u64, u8),
         5 => FraudReport(u64, u64),
-        6 => Report(u32, u32, u64),
+        6 => Report { start: u32, end: u32, to: u64 },
         7 => Alert(u64),
     }
 
@@ -511,6 +511,7 @@ layouts! { V6:
         3 => Sent,
         4 => Rejected,
         5 => Unconfirmed,
+        6 => Voided,
     }
 
     struct FraudDetails {

@@ -59,7 +59,9 @@ impl ProviderFields {
 fn mail_preset(host: &str) -> SendingLimits {
     let host = host.trim_end_matches('.');
     let preset = MAIL_PRESETS.iter().find(|(known, ..)| known.eq_ignore_ascii_case(host));
-    preset.map(|&(_, per_minute, per_day)| SendingLimits { per_minute, per_day }).unwrap_or_default()
+    preset
+        .map(|&(_, per_minute, per_day)| SendingLimits { per_minute, per_day })
+        .unwrap_or_default()
 }
 
 impl Allowance {

@@ -61,8 +61,15 @@ pub enum Topic {
     Notice(u64, u8),
     /// The fraud report with this log index, to this address.
     FraudReport(u64, u64),
-    /// The report from the first day until before the second, to this address.
-    Report(Day, Day, u64),
+    /// A scheduled report.
+    Report {
+        /// Its first day.
+        start: Day,
+        /// The day after its last.
+        end: Day,
+        /// The address.
+        to: u64,
+    },
     /// The alerts to this address. They never wait here, so only a failure has a record.
     Alert(u64),
 }
@@ -116,6 +123,8 @@ pub enum MessageStatus {
     Rejected,
     /// It was sent twice without an answer.
     Unconfirmed,
+    /// Its code has ended before it was sent.
+    Voided,
 }
 
 /// The sign-in that a user has reported.
@@ -176,7 +185,7 @@ impl Topic {
 
     /// Whether its cause has several messages, and lasts until all are finished.
     fn has_siblings(self) -> bool {
-        matches!(self, Self::Notice(..) | Self::Report(..))
+        matches!(self, Self::Notice(..) | Self::Report { .. })
     }
 
     /// Whether it goes to the address that its user has when it is sent.
@@ -249,7 +258,7 @@ impl Outbox {
                 Some(record.updated.plus_ms(longest.min(first << doublings)))
             }
             MessageStatus::Rejected => self.retried.filter(|time| *time > record.updated),
-            MessageStatus::Sent | MessageStatus::Unconfirmed => None,
+            MessageStatus::Sent | MessageStatus::Unconfirmed | MessageStatus::Voided => None,
         }
     }
 
@@ -339,6 +348,14 @@ impl Outbox {
     ) {
         self.messages.insert(id, MessageRecord { fraud, ..MessageRecord::new(priority, now) });
         self.queued_count += 1;
+    }
+
+    pub(crate) fn void(&mut self, id: MessageId, now: Timestamp) {
+        let Some(record) = self.messages.get_mut(&id) else { return };
+        record.status = MessageStatus::Voided;
+        record.updated = now;
+        record.may_have_arrived = false;
+        record.reason = "a new data key, a restore or a correction of the time has ended its code; invite the user again".into();
     }
 
     /// Forgets the messages to or about `user`.

@@ -63,7 +63,8 @@ impl ProviderUsage {
             while let Some((_, count)) = slots.pop_front_if(|(start, _)| is_past(*start, time)) {
                 used -= count;
             }
-            let sent = units.min(cap.saturating_sub(used)).min((SLOT_MS * 1000 / interval_us).max(1));
+            let sent =
+                units.min(cap.saturating_sub(used)).min((SLOT_MS * 1000 / interval_us).max(1));
             if sent == units {
                 return time.plus_ms(units * interval_us / 1000);
             }

@@ -49,7 +49,7 @@ pub struct Activation {
     pub requests: Option<InvitationRequests>,
     /// From this the nodes derive the code again, for its email or a letter.
     pub seed: Option<CodeSeed>,
-    /// When it would have expired, had its email not waited in the outbox. A review knows it by this time.
+    /// When it would have expired, had its email not waited or been repeated. A review knows it by this time.
     pub nominal_expiry: Option<Timestamp>,
 }
 
@@ -201,12 +201,23 @@ impl State {
 
     /// Lets an invitation that has waited among bulk last from now on, because its email goes out now.
     pub(crate) fn restart_queued_invitation(&mut self, user: UserId) {
-        let open = self.activations.of_user(user, self.time).copied();
-        let Some(open) = open.filter(|it| it.nominal_expiry.is_some()) else { return };
+        let Some(&open) = self.activations.of_user(user, self.time) else { return };
+        let Some(nominal) = open.nominal_expiry else { return };
         let usual = self.time.plus_ms(self.settings.invitation_days() * DAY_MS);
         let of_campaign = open.campaign.and_then(|it| self.code_expiry(it.campaign, open.issuer));
         let expires = of_campaign.unwrap_or_else(|| self.capped_expiry(open.issuer, usual));
-        self.invite(Activation { expires, ..open });
+        self.invite(Activation { expires: expires.max(nominal), ..open });
+    }
+
+    /// Lists the queued invitations as failed whose codes have just ended without anybody revoking them.
+    pub(crate) fn void_queued_invitations(&mut self) {
+        let queued =
+            self.outbox.messages().map(|(id, _)| id).filter(|id| id.topic == Topic::Invitation);
+        let has_ended =
+            |id: &MessageId| id.user.is_some_and(|it| !self.activations.invites(it, self.time));
+        for id in queued.filter(has_ended).collect::<Vec<_>>() {
+            self.outbox.void(id, self.time);
+        }
     }
 
     /// Whether `id` was invited as a guest, and has yet to choose a password. Any other invitation would

@@ -161,6 +161,11 @@ impl Notices {
         self.next
     }
 
+    /// Whether the notice with this number has yet to be sent.
+    pub fn is_unsent(&self, number: u64) -> bool {
+        self.unsent.contains_key(&number)
+    }
+
     /// Those that nobody has sent yet, the oldest first.
     pub fn unsent(&self) -> impl Iterator<Item = (u64, &Arc<Notice>)> {
         self.unsent.iter().filter_map(|(&number, ())| Some((number, self.get(number)?)))

@@ -124,6 +124,7 @@ impl State {
         self.make_reminders_due(now, |_| true);
         self.repeat_campaign_emails();
         self.activations.forget_codes();
+        self.void_queued_invitations();
     }
 
     /// Makes a reminder due at `now` for each user whose open invitation `is_ending`.

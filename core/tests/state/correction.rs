@@ -211,7 +211,9 @@ fn what_a_clock_that_was_ahead_has_given_ends_when_it_would_have() {
         by: "test".into(),
         for_ms: 10 * MINUTE,
         replaces: None,
-        chooses_password: false, seed: None, email: None,
+        chooses_password: false,
+        seed: None,
+        email: None,
     }
     .into();
     for command in [block(2, Some(60 * MINUTE)), bypass(1), invite] {

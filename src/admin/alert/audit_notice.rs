@@ -160,6 +160,7 @@ impl NoticeSender {
             text: lines.join("\n\n"),
             time: rfc3339(clock::now()),
             source: state.settings().portal_name().to_string(),
+            cluster: state.nodes().cluster().to_string(),
             is_critical: false,
             status: None,
         };

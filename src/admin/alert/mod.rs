@@ -26,7 +26,7 @@ use watchword_core::access::permission::Permission;
 use watchword_core::access::role::UserScope;
 use watchword_core::login::attempt::{Attempts, Verdict};
 use watchword_core::node::{Node, NodeId};
-use watchword_core::sha256::sha256;
+use watchword_core::outbox::address_digest as digest;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_domain_applications::api_key::owner;
@@ -154,11 +154,6 @@ fn can_be_forged(alert: &AlertView) -> bool {
         )
     );
     alert.kind == AlertKind::Gateway && !is_own_failure
-}
-
-/// Stands for `text` at any node, in any release.
-fn digest(text: &str) -> u64 {
-    sha256(text).iter().take(8).fold(0, |number, byte| (number << 8) | u64::from(*byte))
 }
 
 /// The alerts of a node that reaches no leader. It can speak only for its own site.
@@ -315,7 +310,7 @@ mod tests {
                 let refusal = login(
                     0,
                     week * WEEK_HOURS,
-                    Asker::AdminTest,
+                    Asker::Client(watchword_core::client::PORTAL),
                     Verdict::Refused(Reason::PinWrong),
                 );
                 (0..*count).for_each(|_| hours.see(&state, &refusal));

@@ -24,10 +24,13 @@ use watchword_domain_operations::provider::test_alert;
 
 use super::digest;
 use super::outbox::{DueMessage, Stage, Subscriber};
+use crate::outbox::note_alert;
 use crate::{Admin, Dispatcher};
 
 /// How long a mail server or a webhook may take, with retries.
 pub(super) const SEND_TIMEOUT: Duration = Duration::from_secs(20);
+/// How long the next alert waits for a log that may have no quorum.
+const NOTE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Somebody who gets alerts.
 pub(super) enum Recipient {
@@ -133,6 +136,7 @@ impl Admin {
             text: alert.text.clone(),
             time: rfc3339(clock::now()),
             source: self.cluster.look(|state| state.settings().portal_name().to_string()),
+            cluster: self.cluster.look(|state| state.nodes().cluster().to_string()),
             is_critical: alert.is_critical(),
             status: to.subscriber().gets_updates.then_some(status),
         };
@@ -143,7 +147,15 @@ impl Admin {
         if alert.code == Some(AlertCode::FraudReported) && !self.host.is_console_apart {
             envelope.link_to(&format!("people/named/{}", path_segment(&alert.subject)));
         }
-        to.send(&self.reach.deliveries, &outgoing, &envelope, SEND_TIMEOUT).await
+        let sent = to.send(&self.reach.deliveries, &outgoing, &envelope, SEND_TIMEOUT).await;
+        if let Recipient::Mail(address) = to {
+            let noting =
+                note_alert(&self.replica, address, sent.as_ref().err().map(String::as_str));
+            if !matches!(tokio::time::timeout(NOTE_TIMEOUT, noting).await, Ok(Ok(()))) {
+                tracing::debug!("cannot record the result of an alert in the outbox");
+            }
+        }
+        sent
     }
 }
 
@@ -224,7 +236,12 @@ impl Recipient {
         };
         match deliveries.send(carriers, &message, timeout).await {
             Ok(None) => Ok(()),
-            // It may have arrived, but a second alert is better than none.
+            // It may have arrived. A second email is better than none, and a third is not.
+            Ok(Some(_)) if matches!(self, Self::Mail(_)) && !timeout.is_zero() => deliveries
+                .send(carriers, &message, timeout)
+                .await
+                .map(drop)
+                .map_err(|error| chain(&error)),
             Ok(Some(why)) => Err(why),
             Err(error) => Err(chain(&error)),
         }

@@ -43,6 +43,8 @@ pub struct ActorContext {
     /// Whether its changes come from a file.
     pub origin: ChangeOrigin,
     pub file: Option<FileDigest>,
+    /// The id of the job whose rows it carries out.
+    pub job: Option<Arc<str>>,
     /// The user whom the answer shows.
     subject: Arc<OnceLock<UserId>>,
     /// How many changes this request has made. Each has an id of its own.
@@ -105,6 +107,7 @@ impl ActorContext {
             is_in_batch: false,
             origin: ChangeOrigin::Manual,
             file: None,
+            job: None,
             subject: Arc::default(),
             made: Arc::default(),
             drawn: Arc::default(),
@@ -144,6 +147,7 @@ impl ActorContext {
             is_in_batch,
             origin: self.origin,
             file: self.file,
+            job: self.job.clone(),
             ..Self::new(self.actor.clone(), &self.from, None)
         }
     }
@@ -279,6 +283,7 @@ impl ActorContext {
             command,
             origin: ChangeOrigin::Manual,
             file: None,
+            job: self.job.clone().filter(|_| state.rules().keeps_record_context),
         };
         if state.rules().remembers_restrictions {
             change.origin = self.origin;

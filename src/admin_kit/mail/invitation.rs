@@ -33,13 +33,13 @@ const WHY_FURTHER: Phrase = Phrase(
 const WHY_PHONE: Phrase = Phrase(
     "Your help desk has invited you to set up a new phone for your account {user}. After that, your old phone can no longer approve sign-ins.",
 );
-const CHOOSE_PASSWORD: Phrase = Phrase("You will choose your password first.");
+pub const CHOOSE_PASSWORD: Phrase = Phrase("You will choose your password first.");
 const ON_THE_PHONE: Phrase = Phrase("Open this email on the phone that you want to use.");
 pub const SET_UP: Phrase = Phrase("Set it up");
 pub const BY_HAND: Phrase = Phrase(
     "The link opens {address}. You can also type that address, sign in, and enter the code {code}. The link and the code work until {until}.",
 );
-const BY_HAND_IN_APP: Phrase = Phrase(
+pub const BY_HAND_IN_APP: Phrase = Phrase(
     "The link opens {address}. You can also type that address on your phone, and enter the code {code}. It works once, until {until}.",
 );
 

@@ -9,7 +9,6 @@ use watchword_core::id::UserId;
 use watchword_core::language::Language;
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
-use watchword_delivery::{DeliveryError, Fault};
 
 use crate::{AdminError, Result};
 
@@ -32,13 +31,6 @@ impl Reader {
             language: state.settings().language_of(user),
         })
     }
-}
-
-/// Whether a mail to any other address would fail, too.
-pub fn concerns_all_mail(error: &DeliveryError) -> bool {
-    error.is_unreachable()
-        || matches!(error, DeliveryError::NotTaken { source, .. }
-            if matches!(source.fault(), Fault::Ours | Fault::Theirs))
 }
 
 /// Why no email with a link can be sent.

@@ -99,6 +99,12 @@ pub struct ProviderSpec {
     /// none: each node asks it itself.
     #[serde(default)]
     pub through: Vec<String>,
+    /// The emails or SMS segments that it allows a minute; 0 for no limit. Absent: its preset.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub per_minute: Option<u32>,
+    /// The same in 24 hours.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub per_day: Option<u32>,
     /// The protocol.
     pub gateway: GatewaySpec,
 }
@@ -253,6 +259,12 @@ pub struct ProviderView {
     /// Whether a webhook also gets reminders, and a message when an alert is resolved.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub updates: bool,
+    /// The limit for a minute that was set in place of its preset; 0 for none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub per_minute: Option<u32>,
+    /// The same for 24 hours.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub per_day: Option<u32>,
 }
 
 /// How nodes ask a mail server, as it was added. It has no secret.

@@ -72,7 +72,7 @@ pub struct InvitationSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replaces: Option<String>,
     /// Whether the invitation also lets a guest choose a local password. The code alone then gives access to
-    /// the account, so this needs `users.edit`.
+    /// the account, so this needs `users.edit`. A guest's later invitations allow the same, until one is withdrawn.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub choose_password: bool,
 }
@@ -89,7 +89,7 @@ impl InvitationSpec {
 /// A code by which a user enrols an app: shown once.
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
 pub struct Invitation {
-    /// The code.
+    /// The code. Empty if a caller without `users.edit` has had a guest's invitation emailed again.
     pub code: String,
     /// When it expires. It can be used once.
     pub expires: String,
@@ -107,6 +107,9 @@ pub struct Invitation {
     /// Whether that was because a mail server has failed, so that a later attempt may work.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub mail_failed: bool,
+    /// Whether the mail still waits in the outbox, which goes on trying.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub queued: bool,
 }
 
 /// The code of an invitation.

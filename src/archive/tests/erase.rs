@@ -77,6 +77,7 @@ impl Log {
                 command,
                 origin: Default::default(),
                 file: None,
+                job: None,
             }
             .into(),
         );

@@ -31,6 +31,10 @@ use crate::out_of_band::sms_reply::report_url;
 use crate::out_of_band::waiting::wait_for;
 use crate::{Error, Prompts};
 
+/// The shortest time for which a provider must try to deliver a passcode. One that comes late still counts
+/// for the next request of the same login.
+const SMS_SECONDS_MIN: u64 = 300;
+
 /// Pause before the node proposes the result of a login again.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
@@ -276,7 +280,9 @@ impl Prompts {
         let &MethodFallback { id, asker, until, .. } = fallback;
         let found = self.decider.look(|state| {
             self.backends.deliveries.forget_all_but(state);
-            state.open_challenges().get(id)?;
+            let expires = state.open_challenges().get(id)?.expires;
+            let valid_seconds =
+                Some(expires.ms_since(clock::now()).div_ceil(1000).max(SMS_SECONDS_MIN));
             let device = state.device_for(asker, phone)?;
             let Phone { number, contact, .. } = device.phone()?;
             let settings = state.settings();
@@ -295,7 +301,7 @@ impl Prompts {
                 fill(&message, &[("{passcode}", &plan.passcode), ("{application}", &application)]);
             let (number, text) = (number.clone(), Zeroizing::new(text));
             let (lost, reports) = (plan.lost.clone(), report_url(settings));
-            Some((state.carriers(Medium::Text), Sms { number, text, lost, reports }))
+            Some((state.carriers(Medium::Text), Sms { number, text, lost, reports, valid_seconds }))
         });
         let Some((carriers, text)) = found else { return Ok(()) };
         if fallback.lost.contains(&phone) {

@@ -21,6 +21,8 @@ use super::{ProviderError, malformed};
 
 /// Replaces hidden text in the log.
 const HIDDEN: &str = "…";
+/// `{validity}` for an SMS that is no passcode: four hours.
+const USUAL_VALID_SECONDS: u64 = 14_400;
 
 /// The client of one gateway.
 pub(super) struct HttpCarrier {
@@ -42,9 +44,10 @@ impl HttpCarrier {
         sender: Arc<str>,
         taken: Arc<[Arc<str>]>,
     ) -> Result<Self, ProviderError> {
-        // `{coding}` stands for a number, so the template may use it without quotes.
+        // These two stand for numbers, so the template may use them without quotes.
         let is_json = |text: &str| {
-            serde_json::from_str::<serde_json::Value>(&text.replace("{coding}", "0")).is_ok()
+            let filled = text.replace("{coding}", "0").replace("{validity}", "0");
+            serde_json::from_str::<serde_json::Value>(&filled).is_ok()
         };
         if matches!(&body, Body::Json(text) if !is_json(text)) {
             return Err(ProviderError::Malformed("the JSON template is invalid".to_owned()));
@@ -72,8 +75,9 @@ impl HttpCarrier {
         let (method, kind, body) = match &self.body {
             Body::None => (Method::GET, None, String::new()),
             Body::Form(form) => {
-                let form =
-                    self.filled(form, text, percent_encoded) + &self.status_callback(form, text);
+                let form = self.filled(form, text, percent_encoded)
+                    + &self.status_callback(form, text)
+                    + &self.validity_period(form, text);
                 (Method::POST, Some("application/x-www-form-urlencoded"), form)
             }
             Body::Json(json) => {
@@ -97,11 +101,21 @@ impl HttpCarrier {
     /// an SMS. They need it with each text: the address in the settings of a messaging service
     /// applies only to SMS that this service sends.
     fn status_callback(&self, form: &str, Sms { reports, .. }: &Sms) -> String {
-        let is_twilio = self.url.ends_with("/Messages.json") && !form.contains("StatusCallback=");
-        match is_twilio && !reports.is_empty() {
+        match self.is_twilio_without(form, "StatusCallback=") && !reports.is_empty() {
             true => format!("&StatusCallback={}", percent_encoded(reports)),
             false => String::new(),
         }
+    }
+
+    /// The form field that has Twilio drop a passcode which has expired in its queue.
+    fn validity_period(&self, form: &str, text: &Sms) -> String {
+        let seconds =
+            text.valid_seconds.filter(|_| self.is_twilio_without(form, "ValidityPeriod="));
+        seconds.map(|seconds| format!("&ValidityPeriod={seconds}")).unwrap_or_default()
+    }
+
+    fn is_twilio_without(&self, form: &str, field: &str) -> bool {
+        self.url.ends_with("/Messages.json") && !form.contains(field)
     }
 
     /// Whether the template contains the password. Otherwise it is sent as HTTP Basic
@@ -139,14 +153,16 @@ impl HttpCarrier {
     /// Replaces the placeholders in `template` by their values, each escaped by `escaped`. Braces
     /// in a value have no meaning.
     fn filled(&self, template: &str, text: &Sms, escaped: fn(&str) -> String) -> String {
-        let Sms { number, text, lost, .. } = text;
+        let Sms { number, text, lost, valid_seconds, .. } = text;
+        let validity = valid_seconds.unwrap_or(USUAL_VALID_SECONDS).to_string();
         let (name, password) = match &self.account {
             Some((name, password)) => (&**name, password.as_str()),
             None => ("", ""),
         };
         let is_gsm = Gsm7BitUnpacked::new().encode_to_vec(text).is_ok();
         let coding = if is_gsm { "0" } else { "2" };
-        let values: [&str; 7] = [number, &self.sender, text, name, password, coding, lost];
+        let values: [&str; 8] =
+            [number, &self.sender, text, name, password, coding, lost, &validity];
         let mut filled = String::new();
         let mut rest = template;
         while let Some(at) = rest.find('{') {
@@ -202,8 +218,18 @@ mod tests {
     }
 
     fn text(text: &str) -> Sms {
-        let (number, text) = ("+49".into(), Zeroizing::new(text.to_owned()));
-        Sms { number, text, lost: "https://mfa/".to_owned(), reports: String::new() }
+        Sms { lost: "https://mfa/".to_owned(), ..Sms::new("+49".into(), text.to_owned()) }
+    }
+
+    #[test]
+    fn passcode_expires_at_the_provider() {
+        let passcode = Sms { valid_seconds: Some(300), ..text("123456") };
+        let twilio = client("https://api.example.com/AC0/Messages.json", Body::None);
+        assert_eq!(twilio.validity_period("To={to}", &passcode), "&ValidityPeriod=300");
+        assert_eq!(twilio.validity_period("ValidityPeriod=60", &passcode), "");
+        assert_eq!(twilio.validity_period("To={to}", &text("a notice")), "");
+        let other = client("http://a/", Body::Json(r#"{"ttl": {validity}}"#.into()));
+        assert_eq!(other.filled("ttl={validity}", &passcode, percent_encoded), "ttl=300");
     }
 
     #[test]

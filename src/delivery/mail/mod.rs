@@ -1,10 +1,12 @@
 //! Mail over SMTP. The library lettre builds the messages.
 
 mod ehlo;
+mod idle_pool;
 pub(super) mod reply;
 mod session;
 #[cfg(test)]
 mod tests;
+mod timeouts;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,21 +16,20 @@ use lettre::message::header::{ContentType, HeaderName, HeaderValue, MIME_VERSION
 use lettre::message::{Attachment, Mailbox, MultiPart, SinglePart};
 use lettre::{Address, Message};
 use rustls::ClientConfig;
-use session::Session;
 use tokio::time::timeout;
 use watchword_base::connect::Dial;
 use watchword_base::random;
 use watchword_core::directory::{Security, Trust};
 use watchword_keys::tls::tls_client;
 
+use self::idle_pool::IdlePool;
+use self::session::Session;
+pub(crate) use self::timeouts::MailTimeouts;
 use super::http_client::HttpClient;
 use super::message::Connectors;
 use super::message::{Account, ProviderAccess, RichMail};
 use super::oauth::AccessTokens;
 use super::{ProviderError, ProviderSetting, connect, malformed};
-
-/// How long a server may take to answer QUIT.
-const QUIT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Whether `text` is a mail address.
 pub fn is_address(text: &str) -> bool {
@@ -61,6 +62,7 @@ pub(super) struct MailCarrier {
     /// The name that was set for the greeting, or else this host's full name.
     ehlo_name: Option<String>,
     timeout: Duration,
+    idle: IdlePool,
 }
 
 /// How the client proves who it is.
@@ -72,7 +74,7 @@ enum Login {
 }
 
 impl MailCarrier {
-    /// Creates a client. Each mail has its own connection.
+    /// Creates a client without connections.
     pub(super) fn new(
         connectors: &Connectors,
         server: Server,
@@ -104,7 +106,8 @@ impl MailCarrier {
             (None, None) => Login::None,
         };
         let tls = Arc::new(tls_client(&server.trust).map_err(ProviderError::Trust)?);
-        Ok(Self { dial: connectors.dial.clone(), server, tls, login, sender, ehlo_name, timeout })
+        let dial = connectors.dial.clone();
+        Ok(Self { dial, server, tls, login, sender, ehlo_name, timeout, idle: IdlePool::default() })
     }
 
     /// Sends a mail. A host without a full name greets with that in `app_url`, or else with the
@@ -115,6 +118,7 @@ impl MailCarrier {
         subject: &str,
         body: (&str, Option<&RichMail>),
         app_url: &str,
+        timeouts: MailTimeouts,
     ) -> Result<(), ProviderError> {
         let to =
             mailbox(to).ok_or_else(|| malformed("the recipient is not a valid email address"))?;
@@ -122,16 +126,33 @@ impl MailCarrier {
         let mail = String::from_utf8_lossy(&mail);
         let name = self.ehlo_name.clone().or_else(|| ehlo::name_in(app_url));
         let name = name.as_deref().unwrap_or(self.sender.email.domain());
-        let sending = async {
-            let mut session = self.open(name).await?;
-            let sent = session.send(&self.sender.email, &to.email, &mail).await;
-            Ok::<_, ProviderError>((session, sent))
-        };
-        let (session, sent) = timeout(2 * self.timeout, sending).await.map_err(|_| {
-            let reason = "connection timed out; check the port, encryption and timeout settings";
-            ProviderError::Connect(std::io::Error::new(std::io::ErrorKind::TimedOut, reason))
-        })??;
-        drop(timeout(QUIT_TIMEOUT, session.quit()).await);
+        if let Some(mut session) = self.idle.take()
+            && session.responds_within(self.timeout).await
+        {
+            match self.send_in(session, &to.email, &mail, timeouts).await {
+                // The server may have closed it, or take no more mails on one connection.
+                Err(ProviderError::Connect(_)) => {}
+                sent => return sent,
+            }
+        }
+        let opening = timeout(timeouts.opening(2 * self.timeout), self.open(name));
+        let session = opening.await.unwrap_or_else(|_| Err(timed_out()))?;
+        self.send_in(session, &to.email, &mail, timeouts).await
+    }
+
+    async fn send_in(
+        &self,
+        mut session: Session,
+        to: &Address,
+        mail: &str,
+        timeouts: MailTimeouts,
+    ) -> Result<(), ProviderError> {
+        let sent = session.send(&self.sender.email, to, mail, timeouts).await;
+        if sent.is_ok() && timeouts == MailTimeouts::Rfc5321 {
+            self.idle.keep(session);
+        } else {
+            session.quit().await;
+        }
         sent
     }
 
@@ -139,7 +160,8 @@ impl MailCarrier {
     async fn open(&self, name: &str) -> Result<Session, ProviderError> {
         let Server { host, port, security, .. } = &self.server;
         let tls = (*security == Security::Tls).then_some(&self.tls);
-        let wire = connect(&self.dial, host, *port, tls).await.map_err(ProviderError::Connect)?;
+        let wire = timeout(2 * self.timeout, connect(&self.dial, host, *port, tls)).await;
+        let wire = wire.map_err(|_| timed_out())?.map_err(ProviderError::Connect)?;
         let mut session = Session::open(wire, name).await?;
         if *security == Security::StartTls {
             session = session.start_tls(host, &self.tls, name).await?;
@@ -158,6 +180,11 @@ impl MailCarrier {
         }
         Ok(session)
     }
+}
+
+fn timed_out() -> ProviderError {
+    let reason = "connection timed out; check the port, encryption and timeout settings";
+    ProviderError::Connect(std::io::Error::new(std::io::ErrorKind::TimedOut, reason))
 }
 
 /// Makes a mail with the headers that other servers expect. Many return or drop a mail without

@@ -8,6 +8,27 @@ use crate::{Fault, ProviderError, ProviderSetting};
 
 /// The longest reply, in bytes.
 const REPLY_BYTES_MAX: u64 = 16 * 1024;
+/// The server closes the connection, whatever it was asked.
+const CLOSING: u16 = 421;
+/// The sender or its account is refused (RFC 3463, RFC 4954, and Exchange Online).
+const SENDER_STATUSES: [&str; 7] =
+    ["5.1.7", "5.1.8", "5.2.252", "5.7.8", "5.7.30", "5.7.57", "5.7.60"];
+/// Postfix says these only when the recipient is named. Exchange says the others after the mail.
+const SENDER_PHRASES: [&str; 6] = [
+    "sender address rejected",
+    "client host rejected",
+    "helo command rejected",
+    "sendasdenied",
+    "submission.exception:quotaexceeded",
+    "send as this sender",
+];
+/// The sender has used up its day, or is blocked: at Gmail, and then at Exchange Online.
+const QUOTA_STATUSES: [&str; 7] =
+    ["5.4.5", "5.1.90", "5.7.232", "5.7.233", "5.7.705", "5.7.708", "5.7.750"];
+const QUOTA_PHRASES: [&str; 3] = ["quota", "limit", "too many"];
+/// With these, the quota or limit is that of the recipient's mailbox, or of one mail.
+const MAILBOX_STATUSES: [&str; 5] = ["5.1.1", "5.2.1", "5.2.2", "5.2.3", "5.3.4"];
+const MAILBOX_PHRASES: [&str; 4] = ["mailbox", "over quota", "size", "recipient address"];
 
 /// One reply (RFC 5321 section 4.2).
 pub struct Reply {
@@ -70,20 +91,13 @@ impl Reply {
         if status == "5.7.30" {
             said += "; Microsoft 365 requires OAuth: configure the provider with a tenant ID";
         }
-        // Postfix and Exim refuse the client, its greeting, the sender and relaying only when the
-        // recipient is named.
-        let is_about_us =
-            ["5.7.", "5.5.", "5.1.7", "5.1.8"].iter().any(|it| status.starts_with(it))
-                || matches!(self.code, 530 | 534 | 535 | 538)
-                || text.to_ascii_lowercase().contains("relay not permitted");
         let fault = match (self.code, step) {
             // It takes no mail at all now, like a server that is down.
-            (400..500, Step::Opening) => return ProviderError::Connect(io::Error::other(said)),
-            (400..500, Step::Recipient | Step::Content) => Fault::NOT_NOW,
-            (_, Step::Recipient) if !is_about_us => Fault::Recipient,
-            (_, Step::Opening | Step::Recipient) => Fault::Ours,
-            // Our mails are all alike. Exchange refuses a sender's address or quota here.
-            (_, Step::Content) => Fault::Theirs,
+            (400..500, Step::Opening) | (CLOSING, _) => {
+                return ProviderError::Connect(io::Error::other(said));
+            }
+            (400..500, Step::Recipient | Step::Content) => Fault::Deferred,
+            _ => self.permanent_fault(step, status, &text),
         };
         let setting = match (self.code, status) {
             (_, "5.7.30") => Some(ProviderSetting::OAuth),
@@ -93,6 +107,23 @@ impl Reply {
             _ => None,
         };
         ProviderError::Refused { fault, said, setting }
+    }
+
+    /// Once a recipient is named, a refusal concerns only that one, unless the reply shows otherwise. A relay
+    /// may serve its own domains alone, and a filter may dislike one mail.
+    fn permanent_fault(&self, step: Step, status: &str, text: &str) -> Fault {
+        let words = text.split(' ').filter(|word| !word.contains('@'));
+        let words = words.collect::<Vec<_>>().join(" ").to_ascii_lowercase();
+        let says = |phrases: &[&str]| phrases.iter().any(|phrase| words.contains(phrase));
+        let is_of_mailbox = MAILBOX_STATUSES.contains(&status) || says(&MAILBOX_PHRASES);
+        if QUOTA_STATUSES.contains(&status) || (says(&QUOTA_PHRASES) && !is_of_mailbox) {
+            return Fault::Theirs;
+        }
+        let is_about_sender = matches!(step, Step::Opening)
+            || matches!(self.code, 530 | 534 | 535 | 538)
+            || SENDER_STATUSES.contains(&status)
+            || says(&SENDER_PHRASES);
+        if is_about_sender { Fault::Ours } else { Fault::Recipient }
     }
 }
 
@@ -114,6 +145,46 @@ mod tests {
             Ok(())
         });
         done.expect("no panic");
+    }
+
+    #[test]
+    fn refusal_names_the_recipient_the_moment_or_the_provider() {
+        use Fault::{Deferred, Ours, Recipient, Theirs};
+        let (rcpt, dot) = (Step::Recipient, Step::Content);
+        for (step, text, expected) in [
+            (rcpt, "550 5.7.54 SMTP; Unable to relay recipient in non-accepted domain", Recipient),
+            (rcpt, "554 5.7.1 <jo@limit.example>: Relay access denied", Recipient),
+            (rcpt, "550 relay not permitted", Recipient),
+            (rcpt, "550 5.5.0 Requested action not taken: mailbox unavailable", Recipient),
+            (rcpt, "552 5.2.2 The email account that you tried to reach is over quota", Recipient),
+            (dot, "550 5.7.1 Message rejected by a transport rule", Recipient),
+            (dot, "552 Message size exceeds fixed limit", Recipient),
+            (rcpt, "450 4.2.0 Greylisted, try again later", Deferred),
+            (rcpt, "454 4.7.1 Relay access denied", Deferred),
+            (dot, "451 4.3.0 queue file write error", Deferred),
+            (rcpt, "421 4.7.0 too many errors", Fault::NOT_NOW),
+            (Step::Opening, "450 4.7.1 Error: too much mail", Fault::NOT_NOW),
+            (rcpt, "554 5.7.1 <mfa@example.org>: Sender address rejected: Access denied", Ours),
+            (rcpt, "530 5.7.0 Must issue a STARTTLS command first", Ours),
+            (dot, "554 5.2.252 SendAsDenied", Ours),
+            (
+                dot,
+                "554 5.2.2 mailbox full; STOREDRV.Submission.Exception:QuotaExceededException",
+                Ours,
+            ),
+            (
+                dot,
+                "554 5.2.0 STOREDRV.Submission.Exception:SubmissionQuotaExceededException",
+                Theirs,
+            ),
+            (dot, "550 5.4.5 Daily user sending limit exceeded", Theirs),
+            (rcpt, "550 5.7.233 Your tenant has exceeded its daily recipients", Theirs),
+            (rcpt, "550 Sending quota exceeded", Theirs),
+        ] {
+            let line = format!("{text}\r\n");
+            let reply = block_on(Reply::read(&mut line.as_bytes())).expect("a reply");
+            assert_eq!(reply.refusal(step).fault(), expected, "{text}");
+        }
     }
 
     #[test]

@@ -6,20 +6,26 @@
 
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 use data_encoding::BASE64;
 use lettre::Address;
 use rustls::ClientConfig;
 use tokio::io::{AsyncWriteExt, BufReader};
+use tokio::time::timeout;
 use watchword_base::connect::Wire;
+use watchword_base::error_chain::chain;
 use zeroize::Zeroizing;
 
+use super::MailTimeouts;
 use super::reply::{Reply, Step};
 use crate::connect::secure;
 use crate::{Fault, ProviderError, ProviderSetting};
 
 /// The code with which a server asks for the next step of AUTH.
 const CHALLENGE: u16 = 334;
+/// How long a server may take to answer QUIT.
+const QUIT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A connection on which the server has answered the greeting.
 pub(super) struct Session {
@@ -124,6 +130,7 @@ impl Session {
         from: &Address,
         to: &Address,
         mail: &str,
+        timeouts: MailTimeouts,
     ) -> Result<(), ProviderError> {
         let mut parameters = String::new();
         if !from.user().is_ascii() || !to.user().is_ascii() {
@@ -138,20 +145,32 @@ impl Session {
         if !mail.is_ascii() && self.offers("8BITMIME") {
             parameters += " BODY=8BITMIME";
         }
-        self.ask(&format!("MAIL FROM:<{from}>{parameters}")).await?.accepted(Step::Opening)?;
-        self.ask(&format!("RCPT TO:<{to}>")).await?.accepted(Step::Recipient)?;
-        let reply = self.ask("DATA").await?;
+        let limit = timeouts.command();
+        let sender = format!("MAIL FROM:<{from}>{parameters}");
+        self.ask_within(limit, &sender).await?.accepted(Step::Opening)?;
+        self.ask_within(limit, &format!("RCPT TO:<{to}>")).await?.accepted(Step::Recipient)?;
+        let reply = self.ask_within(limit, "DATA").await?;
         if reply.code != 354 {
             return Err(reply.refusal(Step::Content));
         }
         // A line with only a dot ends the mail, so a dot that begins a line is doubled.
         let content = format!("{}\r\n.", mail.replace("\n.", "\n.."));
-        self.ask(&content).await?.accepted(Step::Content).map(drop)
+        match self.ask_within(timeouts.content(), &content).await {
+            Ok(reply) => reply.accepted(Step::Content).map(drop),
+            // The server may have the whole mail.
+            Err(ProviderError::Connect(error)) => Err(ProviderError::Unknown(chain(&error))),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Whether an idle connection still works. One that a firewall has dropped would hold a mail for minutes.
+    pub(super) async fn responds_within(&mut self, limit: Duration) -> bool {
+        self.ask_within(limit, "RSET").await.is_ok_and(|reply| reply.code == 250)
     }
 
     /// Ends the connection. What was sent counts, whatever happens now.
     pub(super) async fn quit(mut self) {
-        drop(self.ask("QUIT").await);
+        drop(self.ask_within(QUIT_TIMEOUT, "QUIT").await);
     }
 
     fn offers(&self, extension: &str) -> bool {
@@ -178,8 +197,13 @@ impl Session {
         Ok(reply)
     }
 
-    /// A broken connection counts as none, so the mail may be sent twice. That does no harm, but a
-    /// missing mail may.
+    async fn ask_within(&mut self, limit: Duration, line: &str) -> Result<Reply, ProviderError> {
+        timeout(limit, self.ask(line)).await.unwrap_or_else(|_| {
+            let reason = format!("no reply within {} seconds", limit.as_secs());
+            Err(ProviderError::Connect(io::Error::new(io::ErrorKind::TimedOut, reason)))
+        })
+    }
+
     async fn ask(&mut self, line: &str) -> Result<Reply, ProviderError> {
         let line = Zeroizing::new([line, "\r\n"].concat());
         self.wire.write_all(line.as_bytes()).await.map_err(ProviderError::Connect)?;

@@ -38,6 +38,7 @@ impl Scripted {
             gateway: Gateway::Smtp { host, port: 25, security, trust },
             mail: MailOptions::default(),
             gets_updates: false,
+            limits: Default::default(),
         };
         let heard = Arc::new(Mutex::new(Vec::new()));
         let log = heard.clone();
@@ -107,9 +108,8 @@ async fn mail_that_fails_for_everybody_raises_an_alert() {
         ("AUTH", "535 5.7.139 Authentication unsuccessful"),
         ("EHLO", "421 4.7.0 Try again later, closing connection"),
         ("MAIL", "550 5.7.1 Invalid credentials for relay"),
-        ("RCPT", "554 5.7.1 Relay access denied"),
+        ("RCPT", "554 5.7.1 Client host rejected"),
         ("RCPT", "504 5.5.2 Helo command rejected"),
-        ("RCPT", "550 relay not permitted"),
         (".", "554 5.2.252 SendAsDenied"),
     ] {
         let server = Scripted::new(command, answer);
@@ -121,7 +121,12 @@ async fn mail_that_fails_for_everybody_raises_an_alert() {
 
 #[tokio::test]
 async fn refused_recipients_raise_an_alert_only_if_nobody_gets_mail() {
-    for answer in ["550 5.1.1 no such user", "451 4.3.0 try again later"] {
+    for answer in [
+        "550 5.1.1 no such user",
+        "451 4.3.0 try again later",
+        "554 5.7.1 Relay access denied",
+        "550 relay not permitted",
+    ] {
         let server = Scripted::new("RCPT TO:<gone", answer);
         for to in ["gone1", "gone1", "gone1", "gone2", "jo", "gone3", "gone4"] {
             let sent = server.mail(&format!("{to}@example.org")).await;

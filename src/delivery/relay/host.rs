@@ -181,12 +181,12 @@ impl Host {
                         }
                     });
                 }
-                Order::Send { access, message } => {
+                Order::Send { access, message, timeouts } => {
                     self.prefer(&answers);
                     let (host, answers) = (self.clone(), answers.clone());
                     self.tasks.spawn(async move {
                         let sent = match host.client(&access) {
-                            Ok(client) => client.send(&message).await,
+                            Ok(client) => client.send(&message, timeouts).await,
                             Err(error) => Err(error),
                         };
                         answers.answer(order, HostMessage::Sent(sent.map_err(Into::into)));

@@ -26,6 +26,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::mpsc;
 use watchword_core::user::device::Phone;
 
+use super::mail::MailTimeouts;
 use super::message::{Message, ProviderAccess};
 use super::sms_report::SmsReport;
 use super::{CallError, CallEvent, Fault, ProviderError, Sound};
@@ -59,7 +60,12 @@ pub enum RelayError {
 #[derive(Serialize, Deserialize)]
 enum Order {
     /// Send this message.
-    Send { access: ProviderAccess, message: Message },
+    Send {
+        access: ProviderAccess,
+        message: Message,
+        #[serde(default)]
+        timeouts: MailTimeouts,
+    },
     /// Call this phone.
     Call { access: ProviderAccess, phone: Phone, page: String },
     /// In that call: play this, and wait for keys.

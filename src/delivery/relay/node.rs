@@ -14,6 +14,7 @@ use watchword_core::provider::Gateway;
 use watchword_core::user::device::Phone;
 
 use super::{FrameQueue, HostMessage, Order, RelayError, read};
+use crate::mail::MailTimeouts;
 use crate::message::{Message, ProviderAccess};
 use crate::sms_report::SmsReport;
 use crate::{Call, CallError, CallEvent, CallOutcome, ProviderError, Sound};
@@ -198,12 +199,21 @@ impl RemoteProvider {
         links.collect::<Vec<_>>().into_iter()
     }
 
-    pub(crate) async fn send(&self, message: &Message) -> Result<(), ProviderError> {
-        let order = || Order::Send { access: self.access.clone(), message: message.clone() };
+    pub(crate) async fn send(
+        &self,
+        message: &Message,
+        timeouts: MailTimeouts,
+    ) -> Result<(), ProviderError> {
+        let order =
+            || Order::Send { access: self.access.clone(), message: message.clone(), timeouts };
         let mut talk = self.ask(order).await?;
         // The host may need the time-out three times: to connect, to send and to wait for the
         // answer.
-        match timeout(3 * self.access.timeout(), talk.answers.recv()).await {
+        let mut limit = 3 * self.access.timeout();
+        if matches!(message, Message::Mail { .. }) {
+            limit += timeouts.total();
+        }
+        match timeout(limit, talk.answers.recv()).await {
             Ok(Some(HostMessage::Sent(sent))) => sent.map_err(ProviderError::from),
             Ok(_) => Err(ProviderError::Unknown("the delivery host disconnected".to_owned())),
             Err(late) => Err(ProviderError::Unknown(late.to_string())),

@@ -13,7 +13,7 @@ use futures::{Stream, StreamExt};
 use rusmpp::extra::concatenation::{Concatenation, Concatenator, SubmitSmMultipartExt};
 use rusmpp::extra::encoding::gsm7bit::Gsm7BitUnpacked;
 use rusmpp::pdus::{DeliverSmResp, SubmitSm};
-use rusmpp::types::COctetString;
+use rusmpp::types::{COctetString, EmptyOrFullCOctetString};
 use rusmpp::values::{DataCoding, Npi, RegisteredDelivery, Ton};
 use rusmpp::{CommandStatus, Pdu};
 use rusmppc::error::Error;
@@ -24,7 +24,7 @@ use tokio::time::timeout;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use watchword_core::directory::Trust;
 
-use super::message::{Account, Connectors};
+use super::message::{Account, Connectors, Sms};
 use super::redact::redact;
 use super::sms_report::SmsReport;
 use super::{Fault, ProviderError, connect};
@@ -73,8 +73,11 @@ impl SmppCarrier {
     }
 
     /// Sends an SMS.
-    pub(super) async fn text(&self, number: &str, text: &str) -> Result<(), ProviderError> {
-        let parts = self.message(number, text)?;
+    pub(super) async fn text(&self, text: &Sms) -> Result<(), ProviderError> {
+        let mut parts = self.message(&text.number, &text.text)?;
+        if let Some(validity) = text.valid_seconds.and_then(validity_period) {
+            parts.iter_mut().for_each(|part| part.validity_period = validity.clone());
+        }
         let session = self.session_in_time().await?;
         for (number, part) in parts.into_iter().enumerate() {
             let taken = session.submit_sm(part).await.map_err(|error| match error {
@@ -160,6 +163,15 @@ impl SmppCarrier {
         *session = Some(SmppSession { client: client.clone(), _end: end });
         Ok(client)
     }
+}
+
+/// So many seconds as a relative time (SMPP 3.4 section 7.1.1.2), which needs no agreement on the clock.
+fn validity_period(seconds: u64) -> Option<EmptyOrFullCOctetString<17>> {
+    let hours = seconds / 3_600;
+    let minutes = seconds / 60 % 60;
+    format!("0000{:02}{:02}{minutes:02}{:02}000R", hours / 24, hours % 24, seconds % 60)
+        .parse()
+        .ok()
 }
 
 /// UCS-2 as phones read it. A letter outside UCS-2, such as an emoji, takes the space of two

@@ -69,7 +69,8 @@ async fn a_centre_may_issue_a_long_password_be_busy_and_end_a_session() {
         say(&mut session, ANSWER | SUBMIT, THROTTLED, text.number, b"").await;
         session
     };
-    let (sent, mut session) = tokio::join!(carrier.text("+493022730000", "123456"), is_busy);
+    let sms = Sms::new("+493022730000".into(), "123456".to_owned());
+    let (sent, mut session) = tokio::join!(carrier.text(&sms), is_busy);
     assert_eq!(sent.expect_err("it is busy").fault(), Fault::NOT_NOW);
     say(&mut session, UNBIND, 0, 7, b"").await;
     let answer = hear(&mut session).await;
@@ -80,6 +81,6 @@ async fn a_centre_may_issue_a_long_password_be_busy_and_end_a_session() {
         let text = hear(&mut session).await;
         say(&mut session, ANSWER | SUBMIT, 0, text.number, b"1\0").await;
     };
-    let (sent, ()) = tokio::join!(carrier.text("+493022730000", "123456"), takes);
+    let (sent, ()) = tokio::join!(carrier.text(&sms), takes);
     sent.expect("it is taken in another session");
 }

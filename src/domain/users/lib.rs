@@ -7,6 +7,7 @@ pub mod group;
 pub mod job;
 mod login;
 mod mail;
+pub mod outbox;
 pub mod recovery;
 pub mod role;
 mod search;

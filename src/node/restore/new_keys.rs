@@ -140,6 +140,7 @@ fn apply(state: &mut State, index: &mut u64, mut command: Command) -> Result<(),
             command: Box::new(command),
             origin: ChangeOrigin::Manual,
             file: None,
+            job: None,
         });
     }
     *index += 1;

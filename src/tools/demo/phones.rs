@@ -119,6 +119,8 @@ impl Phones {
                 authorities: None,
                 fingerprints: None,
                 through: Vec::new(),
+                per_minute: None,
+                per_day: None,
                 gateway,
             };
             node.call(PutProvider { body: provider })?;

@@ -43,6 +43,7 @@ pub(crate) use server::company::ReadFault;
 pub(crate) use server::disconnect::DisconnectReply;
 pub(crate) use server::external_services::ProviderLog;
 pub(crate) use server::logout::LogoutEndpoint;
+pub(crate) use server::mail::{MailServer, Treatment};
 pub(crate) use user::User;
 pub(crate) use watchword_harness::{Answer, Question, SECRET, Sent, chap, ldap_message, passkey};
 pub(crate) use watchword_radius::packet::Code::{

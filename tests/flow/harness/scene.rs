@@ -439,14 +439,13 @@ async fn software(host: Rc<Host>, ports: DisconnectPorts) -> turmoil::Result {
 }
 
 /// The background work of every node in a scene. A test starts what else it needs.
-const TASKS: [BackgroundTask; 9] = [
+const TASKS: [BackgroundTask; 8] = [
     BackgroundTask::Sync,
     BackgroundTask::SamlKey,
     BackgroundTask::Fingerprints,
     BackgroundTask::Campaigns,
-    BackgroundTask::Reminders,
     BackgroundTask::KeyOwners,
     BackgroundTask::Logouts,
     BackgroundTask::LapsedGrants,
-    BackgroundTask::Notices,
+    BackgroundTask::Outbox,
 ];

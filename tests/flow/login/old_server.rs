@@ -221,7 +221,7 @@ fn the_report_says_who_has_moved_and_who_depends_on_the_old_server() {
         // A role for one group sees only that.
         let mut tab = at.console("desk", "helpdesk", &["sales"]).await;
         tab.open("/reports/move").await;
-        assert_says(&tab, "0 of 1");
+        assert_says(&tab, "Using legacy MFA server 1 Invitation required 0 Migrated 0");
         assert!(tab.page.text().contains("bob") && !tab.page.text().contains("alice"));
 
         at.edit_client("vpn", |it| it.old_server_until = text("2001-01-01")).await.done();

@@ -60,7 +60,7 @@ commands! {
         SettleDisconnects SettleLogouts ShowSetupList SignHistory SkipPrompt StartChallenge
         StartDrill StartReminders StepUp StopBackups StopDrill SubscribeApp SweepLeavers SyncGroups
         TrackEmails UnlinkUser UnsubscribeApp UseKey WithdrawInvitation
-        CloseGap ConfirmRecoveryKey NoteJournal StartBackups
+        CloseGap ConfirmRecoveryKey NoteJournal QueueFraudReport RetryMessages StartBackups TrackMessages
     }
 }
 

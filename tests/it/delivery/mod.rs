@@ -3,6 +3,7 @@
 pub(crate) mod app;
 mod call;
 pub(crate) mod mail;
+mod outbox;
 pub(crate) mod pending_login;
 mod push;
 mod relay;

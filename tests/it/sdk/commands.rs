@@ -101,6 +101,8 @@ members
 members edit 3 --priority 5
 token create
 token list
+outbox
+outbox --retry
 token revoke TOKEN
 drain --undo
 rekey --rotate
@@ -374,7 +376,7 @@ fn only_reads(words: &[&str]) -> bool {
 }
 
 /// The commands in `REMOTE` that no release has yet.
-const UNRELEASED: [&str; 2] = ["backup-schedule add-mirror", "recovery-key"];
+const UNRELEASED: [&str; 3] = ["backup-schedule add-mirror", "outbox", "recovery-key"];
 
 #[test]
 fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {

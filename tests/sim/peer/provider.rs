@@ -162,6 +162,8 @@ fn provider(name: &str, gateway: GatewaySpec) -> ProviderSpec {
         authorities: None,
         fingerprints: None,
         through: Vec::new(),
+        per_minute: None,
+        per_day: None,
         gateway,
     }
 }

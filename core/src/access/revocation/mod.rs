@@ -125,6 +125,7 @@ impl State {
         self.browsers = RememberedBrowsers::default();
         self.burst_answers = BurstAnswers::default();
         self.activations = Activations::default();
+        self.void_queued_invitations();
         self.access_passes = OrdMap::default();
         self.help_calls = OrdMap::default();
         self.nodes.tokens = OrdMap::default();
@@ -191,6 +192,7 @@ impl State {
         }
         if ends_invitation {
             self.activations.withdraw(id);
+            self.guests.remove(&id);
         }
         self.revoke_reminders_of(id);
         if ends_bypass {

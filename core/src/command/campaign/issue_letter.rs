@@ -2,6 +2,7 @@
 
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
+use crate::access::revocation::Issuer;
 use crate::campaign::Standing;
 use crate::campaign::outreach::NewCode;
 use crate::command::audit::{Audited, Subject};
@@ -54,6 +55,13 @@ impl Audited for IssueLetter {
         // Anyone who sees a guest's code can then sign in as the guest.
         if state.has_guest_code(self.user) && state.rules().has_outbox {
             state.check_permission(actor, Permission::EditUsers, Some(self.user))?;
+            // The code ends only with its issuer's rights, so nobody else may see it.
+            let invitation = state.activations.of_user(self.user, state.time);
+            let printer = state.issuer(actor);
+            if printer != Some(Issuer::Host) && printer != invitation.and_then(|it| it.issuer) {
+                let reason = "somebody else has invited this guest; to print a letter, invite the guest again";
+                return Err(Refusal::CampaignInvalid(reason.into()));
+            }
         }
         state.check_permission(actor, Self::PERMISSION, Some(self.user))
     }

@@ -65,11 +65,20 @@ impl Apply for InviteApp {
             is_for_portal.then(|| at.now.plus_ms(DAY_MS))
         };
         let open = state.activations.of_user(user, at.now).copied();
-        let mut invitation = match open.filter(|it| it.digest == digest && seed.is_some()) {
-            Some(open) => {
-                let expires = state.capped_expiry(open.issuer, expires).max(open.expires);
-                Activation { expires, seed, ..open }
-            }
+        let repeated = open.filter(|it| it.digest == digest && seed.is_some());
+        let may_edit =
+            at.issuer.is_some_and(|it| state.permits(it, Permission::EditUsers, Some(user)));
+        // Whoever cannot make a guest's code cannot prolong one.
+        let keeps_expiry = repeated.is_some_and(|it| it.chooses_password) && !may_edit;
+        let email = email.map(|priority| if keeps_expiry { Priority::Requested } else { priority });
+        let mut invitation = match repeated {
+            Some(open) if keeps_expiry => Activation { seed, ..open },
+            Some(open) => Activation {
+                expires: state.capped_expiry(open.issuer, expires).max(open.expires),
+                seed,
+                nominal_expiry: open.nominal_expiry.or(Some(open.expires)),
+                ..open
+            },
             None => Activation {
                 replaces,
                 issuer: at.issuer,
@@ -81,7 +90,7 @@ impl Apply for InviteApp {
         };
         if email == Some(Priority::Bulk) {
             let latest = state.capped_expiry(invitation.issuer, expires.plus_ms(QUEUE_MS));
-            invitation.nominal_expiry = Some(expires);
+            invitation.nominal_expiry.get_or_insert(expires);
             invitation.expires = invitation.expires.max(latest);
         }
         state.invite(invitation);

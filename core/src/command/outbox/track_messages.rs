@@ -43,11 +43,15 @@ impl Apply for TrackMessages {
         // A record would bring back a user who was erased, or an invitation that was withdrawn.
         let mut current = self.clone();
         current.started.retain(|&(id, _)| match id.topic {
-            Topic::Invitation | Topic::FraudReport(..) => state.outbox.get(id).is_some(),
+            Topic::Invitation | Topic::FraudReport(..) => {
+                state.outbox.get(id).is_some() && !state.outbox.is_finished(id)
+            }
             _ => id.user.is_none_or(|user| state.user(user).is_some()),
         });
         current.apply_to(&mut state.outbox, at.now);
-        for (id, _) in current.started.iter().filter(|(id, _)| id.topic == Topic::Invitation) {
+        let is_bulk_invitation =
+            |it: &&(MessageId, Priority)| (it.0.topic, it.1) == (Topic::Invitation, Priority::Bulk);
+        for (id, _) in current.started.iter().filter(is_bulk_invitation) {
             id.user.into_iter().for_each(|user| state.restart_queued_invitation(user));
         }
         Ok(())

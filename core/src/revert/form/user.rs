@@ -110,7 +110,10 @@ impl UserForm {
             browsers: state.browsers.of(id).map(|browser| browser.id).collect(),
             bypass: user.unexpired_bypass(now).map(|bypass| bypass.revision),
             pass: state.unexpired_pass(id, now).map(|pass| pass.until),
-            invitation: state.activations.of_user(id, now).map(|it| it.nominal_expiry.unwrap_or(it.expires)),
+            invitation: state
+                .activations
+                .of_user(id, now)
+                .map(|it| it.nominal_expiry.unwrap_or(it.expires)),
             hold: state.deletion_hold(id).map(|hold| hold.text.clone()),
         })
     }

@@ -476,7 +476,9 @@ fn exact_commands() -> Vec<(&'static str, Command)> {
                 by: "root".into(),
                 for_ms: 600_000,
                 replaces: Some(device_id(63)),
-                chooses_password: false, seed: None, email: None,
+                chooses_password: false,
+                seed: None,
+                email: None,
             }
             .into(),
         ),

@@ -38,7 +38,17 @@ pub(crate) fn activate(code: u8, device: u8) -> Command {
 
 pub(crate) fn invite(code: u8) -> Command {
     let (digest, user, by) = ([code; 32], user_id(1), "test".into());
-    InviteApp { digest, user, by, for_ms: 600_000, replaces: None, chooses_password: false, seed: None, email: None }.into()
+    InviteApp {
+        digest,
+        user,
+        by,
+        for_ms: 600_000,
+        replaces: None,
+        chooses_password: false,
+        seed: None,
+        email: None,
+    }
+    .into()
 }
 
 /// Alice, with an app (device 9) beside her tokens.

@@ -108,7 +108,17 @@ fn give(replica: &mut Replica, help: &Help) {
     for &n in &help.invitations {
         let (user, digest, by) = (user_id(n), [n; 32], "desk".into());
         replica.apply(
-            InviteApp { digest, user, by, for_ms, replaces: None, chooses_password: false, seed: None, email: None }.into(),
+            InviteApp {
+                digest,
+                user,
+                by,
+                for_ms,
+                replaces: None,
+                chooses_password: false,
+                seed: None,
+                email: None,
+            }
+            .into(),
         );
     }
 }

@@ -20,7 +20,9 @@ fn invite(user: UserId, code: u8, days: u64) -> InviteApp {
         by: "desk".into(),
         for_ms: days * DAY_MS,
         replaces: None,
-        chooses_password: false, seed: None, email: None,
+        chooses_password: false,
+        seed: None,
+        email: None,
     }
 }
 

@@ -575,7 +575,9 @@ fn the_old_phone_ends_when_the_invited_one_is_there() {
             by: "desk".into(),
             for_ms: 600_000,
             replaces: Some(device_id(old)),
-            chooses_password: false, seed: None, email: None,
+            chooses_password: false,
+            seed: None,
+            email: None,
         }
         .into()
     };
@@ -611,7 +613,9 @@ fn a_withdrawn_invitation_enrols_nothing_and_replaces_nothing() {
         by,
         for_ms: 600_000,
         replaces: Some(old),
-        chooses_password: false, seed: None, email: None,
+        chooses_password: false,
+        seed: None,
+        email: None,
     }
     .into();
     assert_eq!(replica.apply(instead), Applied::Done);

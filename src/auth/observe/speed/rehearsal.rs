@@ -115,6 +115,7 @@ impl Stage<'_> {
             typed: Default::default(),
             node: None,
             gateway_session: None,
+            test: None,
         };
         self.apply(claim.into())
     }

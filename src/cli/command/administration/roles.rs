@@ -133,7 +133,7 @@ pub fn run_admin(command: AdminCommand) -> Done {
             if all.invitation_revoked {
                 print_note(&format!(
                     "the user's pending invitation was revoked because a role was assigned; to \
-                     send a new one, run: watchword user invite {}",
+                     send a new one, run: watchword method invite {}",
                     watchword_api::quoted(&all.username)
                 ));
             }

@@ -81,6 +81,12 @@ struct CommonArgs {
     /// log; may be repeated
     #[arg(long, value_name = "HEX")]
     through: Vec<String>,
+    /// Emails or SMS segments that the provider allows a minute, or 0 for no limit [default: its preset]
+    #[arg(long, value_name = "COUNT")]
+    per_minute: Option<u32>,
+    /// The same in 24 hours
+    #[arg(long, value_name = "COUNT")]
+    per_day: Option<u32>,
     #[command(flatten)]
     node: NodeArgs,
     #[command(flatten)]
@@ -131,7 +137,8 @@ pub struct AddSmppArgs {
                         {to}, {from}, {text}, {account} and {password} are placeholders. \
                         {coding} is 0 if the message uses only the GSM alphabet, and 2 \
                         otherwise. {lost} is the callback URL for failed delivery reports, and \
-                        requires the app.url setting. If {password} is not used, the \
+                        requires the app.url setting. {validity} is the number of seconds after which \
+                        the provider should drop the message. If {password} is not used, the \
                         credentials are sent with HTTP Basic authentication. Anything entered \
                         directly in --url is visible to other administrators.")]
 pub struct AddHttpArgs {
@@ -580,6 +587,8 @@ fn spec(
         authorities: trust.authorities.as_deref().map(read_authorities).transpose()?,
         fingerprints: trust.fingerprints.clone(),
         through: common.through.clone(),
+        per_minute: common.per_minute,
+        per_day: common.per_day,
         gateway,
     })
 }
@@ -602,6 +611,8 @@ fn add_push(
         authorities: trust.authorities.as_deref().map(read_authorities).transpose()?,
         fingerprints: trust.fingerprints,
         through,
+        per_minute: None,
+        per_day: None,
         gateway,
     };
     put(spec, &node, &format)

@@ -21,9 +21,9 @@ use watchword_base::{clock, compiled_here};
 use watchword_cluster::off_thread;
 use watchword_core::command::{AddTotals, NoteCoverage};
 use watchword_core::state::State;
-use watchword_delivery::{Deliveries, calendar};
+use watchword_delivery::calendar;
 
-use self::schedule::Mailing;
+pub use self::schedule::ReportEmails;
 use self::tally::Tally;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(60);
@@ -40,16 +40,11 @@ const COVERAGE_INTERVAL: Duration = Duration::from_secs(3_600);
 pub struct Reporter {
     replica: Replica,
     history: NodeHistory,
-    deliveries: Arc<Deliveries>,
 }
 
 impl Reporter {
     pub fn new(caller: &Caller) -> Self {
-        Self {
-            replica: caller.replica.clone(),
-            history: caller.history.clone(),
-            deliveries: caller.reach.deliveries.clone(),
-        }
+        Self { replica: caller.replica.clone(), history: caller.history.clone() }
     }
 
     /// Adds all records so far to the totals.
@@ -97,30 +92,24 @@ impl Reporter {
     }
 }
 
-/// Keeps the totals, and emails the scheduled reports.
+/// Keeps the totals.
 pub struct ReportSchedule {
     reporter: Reporter,
     count_due: Instant,
     coverage_due: Instant,
-    mailing: Mailing,
 }
 
 impl ReportSchedule {
     pub fn new(reporter: Reporter) -> Self {
         let now = tokio::time::Instant::now();
-        Self {
-            reporter,
-            count_due: now + COUNT_INTERVAL,
-            coverage_due: now,
-            mailing: Mailing::default(),
-        }
+        Self { reporter, count_due: now + COUNT_INTERVAL, coverage_due: now }
     }
 }
 
 #[compiled_here]
 impl LeaderTask for ReportSchedule {
     const INTERVAL: Duration = CHECK_INTERVAL;
-    const FAILURE: &str = "cannot email the evidence report; will retry";
+    const FAILURE: &str = "cannot count the coverage; will retry";
 
     async fn step(&mut self) -> Result<()> {
         let reporter = &self.reporter;
@@ -133,9 +122,9 @@ impl LeaderTask for ReportSchedule {
         if now >= self.coverage_due {
             let is_large = users > LIVE_COVERAGE_USERS_MAX;
             self.coverage_due = now + if is_large { COVERAGE_INTERVAL } else { COUNT_INTERVAL };
-            log_failure("count the coverage", reporter.count_coverage().await);
+            reporter.count_coverage().await?;
         }
-        self.mailing.send_due(reporter).await
+        Ok(())
     }
 }
 

@@ -25,6 +25,8 @@ pub fn spec_of(fields: &ProviderFields) -> ProviderSpec {
         authorities,
         fingerprints,
         through: digest_texts(&fields.through),
+        per_minute: fields.limits.per_minute,
+        per_day: fields.limits.per_day,
         gateway,
     }
 }

@@ -23,6 +23,7 @@ use watchword_core::command::{
 };
 use watchword_core::directory::{Security, Trust};
 use watchword_core::id::ProviderId;
+use watchword_core::outbox::limits::SendingLimits;
 use watchword_core::provider::{
     Body, Gateway, Medium, PLACEHOLDERS, Provider, ProviderEntry, ProviderFields,
 };
@@ -36,7 +37,6 @@ use watchword_delivery::{
 };
 use watchword_keys::Owner;
 use watchword_keys::tls::{changed_trust, parse_digests};
-use zeroize::Zeroizing;
 
 use crate::Providers;
 
@@ -107,6 +107,12 @@ impl Handler<api::PutProvider> for Providers {
             let reason = "CA certificates and fingerprints require TLS".to_owned();
             return Err(AdminError::field("fingerprints", reason));
         }
+        let limits = SendingLimits { per_minute: spec.per_minute, per_day: spec.per_day };
+        if limits != SendingLimits::default()
+            && !matches!(gateway.medium(), Medium::Mail | Medium::Text)
+        {
+            return Err(AdminError::invalid("only email and SMS providers have sending limits"));
+        }
         let fields = ProviderFields {
             name: name.clone(),
             sender: spec.sender.trim().into(),
@@ -116,6 +122,7 @@ impl Handler<api::PutProvider> for Providers {
             gateway,
             mail,
             gets_updates,
+            limits,
         };
         let fits = caller.reach.deliveries.check(id, &fields);
         fits.map_err(|error| match error {
@@ -227,9 +234,7 @@ fn push_key(caller: &Caller, id: ProviderId, held: Option<&Sealed>) -> Result<Se
 async fn try_phone(caller: &Caller, providers: Vec<ProviderEntry>, phone: Phone) -> ProviderReport {
     let done = match phone.contact {
         Contact::Text | Contact::Reply => {
-            let (text, number) = (Zeroizing::new(TRIAL.to_owned()), phone.number);
-            let (lost, reports) = (String::new(), String::new());
-            let message = Message::Text(Sms { number, text, lost, reports });
+            let message = Message::Text(Sms::new(phone.number, TRIAL.to_owned()));
             let taken = caller.reach.deliveries.send(&providers, &message, ONCE).await;
             taken_of(taken, "SMS")
         }
@@ -471,6 +476,8 @@ fn view(id: ProviderId, provider: &Provider) -> ProviderView {
         oauth_client: fields.mail.oauth.as_ref().map(|oauth| oauth.client_id.to_string()),
         mail: mail::view(fields),
         updates: fields.gets_updates,
+        per_minute: fields.limits.per_minute,
+        per_day: fields.limits.per_day,
     }
 }
 
@@ -485,6 +492,7 @@ pub fn test_alert(caller: &Caller) -> Alert {
         text: "This is a test alert from Watchword.".to_owned(),
         time,
         source: caller.cluster.look(|state| state.settings().portal_name().to_string()),
+        cluster: caller.cluster.look(|state| state.nodes().cluster().to_string()),
         is_critical: false,
         status: None,
     }

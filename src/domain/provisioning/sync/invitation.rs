@@ -1,61 +1,137 @@
-//! Mails the invitations that the rules of a source ask for. Only the leader does this.
+//! The invitations that the rules of a source ask for.
 //!
-//! One entry stores a few codes, their mails are sent, and another entry records that. So no
-//! invitation is lost. Only if the leader dies between these entries do these few people get a second
-//! mail, whose code replaces the first. A mail that fails is sent again with the same code, so a mail
-//! server that is down costs no entries.
+//! Each gets its code just before the outbox sends it. Its reminder keeps the seed, so every try, at any leader,
+//! repeats that code.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::sync::Arc;
 
-use futures::future::join_all;
-use tokio::time::{Instant, sleep};
-use watchword_admin_kit::Result;
-use watchword_admin_kit::mail::concerns_all_mail;
 use watchword_admin_kit::mail::invitation::{invitation_mail, usual_ms};
-use watchword_admin_kit::mail::reminder::{code_of, start_reminders};
-use watchword_base::error_chain::chain;
-use watchword_base::{clock, log_throttle, random};
+use watchword_admin_kit::mail::mail_obstacle;
+use watchword_admin_kit::mail::reminder::{OpenCode, new_code, reminded_code, start_reminders};
+use watchword_admin_kit::outbox::{Finished, MessageSource, Recipient, time_of, version_of};
+use watchword_admin_kit::{Replica, Result};
+use watchword_base::compiled_here;
 use watchword_core::command::{InvitePeople, NoteInvited};
 use watchword_core::id::{SourceId, UserId};
+use watchword_core::outbox::{MessageId, Outbox, Priority, Topic};
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::sync::InvitationState;
+use watchword_core::time::Timestamp;
 use watchword_core::user::UserEntry;
-use watchword_core::user::activation::CodeDigest;
-use watchword_core::user::reminder::CodeSeed;
-use watchword_delivery::{DeliveryError, Message};
-use zeroize::Zeroizing;
+use watchword_delivery::Message;
 
-use super::{Synchroniser, metrics};
+use super::metrics;
 
-/// Mails that are sent at the same time. Exchange Online allows a sender three connections.
-const MAILS_AT_ONCE: usize = 3;
-/// Pause after a round in which there was nothing to send.
-const LOOK: Duration = Duration::from_secs(1);
-/// Pause while no mail server takes mail. A refused recipient waits this long at first, and twice as
-/// long after each further refusal.
-const RETRY: Duration = Duration::from_secs(30);
-/// The longest that a refused recipient waits.
-const RETRY_MAX: Duration = Duration::from_secs(4 * 60 * 60);
-
-/// The invitations of one source that have a code, but were not recorded as sent.
-struct Outbox<'a> {
-    sync: &'a Synchroniser,
-    source: SourceId,
-    letters: BTreeMap<UserId, Letter>,
+pub struct SyncInvitations {
+    pub replica: Replica,
 }
 
-struct Letter {
-    code: Zeroizing<String>,
-    digest: CodeDigest,
-    seed: CodeSeed,
-    /// The revision of the user's link. A later one may bring a corrected address.
-    revision: u64,
-    /// When to try next. `None`: a mail server has taken it.
-    due: Option<Instant>,
-    /// How long to wait if a mail server refuses the recipient.
-    pause: Duration,
+#[compiled_here]
+impl MessageSource for SyncInvitations {
+    fn owns(&self, id: MessageId) -> bool {
+        id.topic == Topic::SyncInvitation
+    }
+
+    fn version(&self, state: &State) -> u64 {
+        let inviting = state.sources().filter(|(id, _)| has_invitations(state, *id));
+        let latest_run = |id| Some(state.source_status(id)?.last_run.as_ref()?.started.0);
+        let runs: Vec<_> = inviting.map(|(id, _)| latest_run(id)).collect();
+        let user_count = (!runs.is_empty()).then(|| state.user_count());
+        version_of(&(runs, user_count, state.outbox().address_changes()))
+    }
+
+    fn candidates(&self, state: &State, _: Timestamp) -> Vec<MessageId> {
+        let inviting = state.sources().filter(|(id, _)| has_invitations(state, *id));
+        let users = inviting.flat_map(|(id, _)| invitable(state, id));
+        users.map(|(user, _)| MessageId::to(user, Topic::SyncInvitation)).collect()
+    }
+
+    fn is_due(&self, state: &State, id: MessageId, now: Timestamp) -> bool {
+        let Some((user, source)) = waiting_user(state, id) else { return false };
+        is_ready(state, source) && (is_sending(state, user) || state.invitation_room(now) > 0)
+    }
+
+    fn recipient(&self, state: &State, id: MessageId, _: Timestamp) -> Option<Recipient> {
+        waiting_user(state, id).and_then(|_| Recipient::user_of(state, id, Priority::Bulk))
+    }
+
+    async fn prepare(&self, ids: &[MessageId]) -> Result<()> {
+        let state = self.replica.with_data_key(self.replica.cluster.state())?;
+        let for_ms = usual_ms(&state);
+        let half_time = time_of(&state).plus_ms(for_ms / 2);
+        let mut by_source = BTreeMap::<SourceId, Vec<_>>::new();
+        let mut seeds = Vec::new();
+        for (user, source) in ids.iter().filter_map(|&id| waiting_user(&state, id)) {
+            // A code that has half of its time behind it is made anew.
+            if self.code(&state, user, half_time)?.is_none() {
+                let code = new_code(&self.replica.keys)?;
+                by_source.entry(source).or_default().push((user, code.digest));
+                seeds.push((code.digest, code.seed));
+            }
+        }
+        for (source, codes) in by_source {
+            let invite = InvitePeople { source, node: self.replica.node(), for_ms, codes };
+            self.replica.propose_alone(invite.into()).await?;
+        }
+        start_reminders(&self.replica, seeds, for_ms).await
+    }
+
+    async fn write(&self, state: &State, id: MessageId, _: Arc<str>) -> Result<Option<Message>> {
+        let is_paused = |source| state.source(source).is_none_or(|it| it.is_paused);
+        let Some((user, _)) = waiting_user(state, id).filter(|&(_, source)| !is_paused(source))
+        else {
+            return Ok(None);
+        };
+        let now = time_of(state);
+        let code = self.code(state, user, now)?.filter(|_| mail_obstacle(state).is_none());
+        Ok(code.and_then(|code| invitation_mail(state, user, &code.text, false, now)))
+    }
+
+    async fn settle(&self, finished: &[Finished], _: &Outbox) -> Result<()> {
+        let state = self.replica.cluster.state();
+        let mut users = Vec::new();
+        for message in finished.iter().filter(|it| it.status.is_some()) {
+            let Some((user, source)) = waiting_user(&state, message.id) else { continue };
+            metrics::count_invitation(&state.source_name(source), message.is_sent());
+            users.extend(message.may_have_arrived().then_some(user));
+        }
+        if users.is_empty() {
+            return Ok(());
+        }
+        // The first reminder counts from now, however long the email has waited.
+        let code = |&user: &UserId| {
+            Some((
+                state.activations().of_user(user, state.time())?.digest,
+                state.reminder(user)?.seed,
+            ))
+        };
+        start_reminders(&self.replica, users.iter().filter_map(code).collect(), usual_ms(&state))
+            .await?;
+        self.replica.propose_alone(NoteInvited { users }.into()).await
+    }
+}
+
+impl SyncInvitations {
+    /// The code that the source has made for `user`, if it is valid at `time`.
+    fn code(&self, state: &State, user: UserId, time: Timestamp) -> Result<Option<OpenCode>> {
+        let is_own = state.reminder(user).is_some_and(|reminder| reminder.automatic.is_some());
+        let code = reminded_code(&self.replica.keys, state, user, time)?;
+        Ok(code.filter(|_| is_own && is_sending(state, user)))
+    }
+}
+
+/// The user of `id`, if a source has yet to invite them, and that source.
+fn waiting_user(state: &State, id: MessageId) -> Option<(UserId, SourceId)> {
+    let user = state.user(id.user?)?;
+    let link =
+        user.link.as_ref().filter(|link| link.invitation.is_pending() && link.left().is_none())?;
+    state.invitation_dead_end(user).is_none().then_some((id.user?, link.source))
+}
+
+fn is_sending(state: &State, user: UserId) -> bool {
+    state.link(user).is_some_and(|link| link.invitation == InvitationState::Sending)
 }
 
 /// Why the invitations of a source wait for an administrator. `None`: none waits for that.
@@ -79,156 +155,14 @@ fn invitable(state: &State, id: SourceId) -> impl Iterator<Item = UserEntry<'_>>
     state.invitations_due(id).filter(move |(_, user)| state.invitation_dead_end(user).is_none())
 }
 
-/// Whether the leader should mail invitations of this source now. It does not while a run changes
-/// users, so that an administrator who sees a mistake can still pause the source.
-pub(super) fn has_invitations(state: &State, id: SourceId) -> bool {
+fn has_invitations(state: &State, id: SourceId) -> bool {
+    is_ready(state, id) && invitable(state, id).next().is_some()
+}
+
+/// Whether the invitations of a source may go out. They wait while a run changes users, so that an
+/// administrator who sees a mistake can still pause the source.
+fn is_ready(state: &State, id: SourceId) -> bool {
     state.source(id).is_some_and(|source| !source.is_paused)
         && state.source_status(id).is_some_and(|status| status.run.is_none())
-        && state.invitations_due(id).next().is_some()
-        && invitation_obstacle(state, id).is_none()
-}
-
-impl Synchroniser {
-    /// Mails invitations until none of this source is due.
-    pub(super) async fn invite_people(&self, source: SourceId) {
-        let mut outbox = Outbox { sync: self, source, letters: BTreeMap::new() };
-        while self.replica.cluster.look(|state| state.invitations_due(source).next().is_some()) {
-            let pause = outbox.round().await.unwrap_or_else(|error| {
-                tracing::warn!(
-                    error = chain(&error),
-                    "cannot make or record invitations; will retry"
-                );
-                Some(RETRY)
-            });
-            if let Some(pause) = pause {
-                sleep(pause).await;
-            }
-        }
-    }
-}
-
-impl Outbox<'_> {
-    /// Sends a few mails. Returns how long to pause before the next round.
-    async fn round(&mut self) -> Result<Option<Duration>> {
-        self.record_sent().await?;
-        let (sync, source) = (self.sync, self.source);
-        if !sync.replica.cluster.look(|state| has_invitations(state, source)) {
-            return Ok(Some(LOOK));
-        }
-        self.drop_outdated(&sync.replica.cluster.state());
-        let has_new = self.make_codes().await?;
-        let (mails, carriers, name) = sync.replica.cluster.look(|state| {
-            (self.mails(state), state.carriers(Medium::Mail), state.source_name(source))
-        });
-        if mails.is_empty() {
-            return Ok((!has_new).then_some(LOOK));
-        }
-        let deliveries = &sync.deliveries;
-        let sending: Vec<_> = mails
-            .iter()
-            .map(|(_, mail)| deliveries.send(&carriers, mail, Duration::ZERO))
-            .collect();
-        let mut is_server_failing = false;
-        for ((user, _), sent) in mails.iter().zip(join_all(sending).await) {
-            metrics::count_invitation(&name, sent.is_ok());
-            let Some(letter) = self.letters.get_mut(user) else { continue };
-            match sent {
-                Ok(_) => letter.due = None,
-                Err(error) => is_server_failing |= letter.fail(&error),
-            }
-        }
-        self.record_sent().await?;
-        // A server that refuses everybody, as one that does not relay, counts as failing, too.
-        is_server_failing |= carriers.iter().all(|it| deliveries.failure_of(it).is_some());
-        Ok(is_server_failing.then_some(RETRY))
-    }
-
-    /// Forgets letters that nobody needs any more. It also forgets those whose users have changed, or
-    /// whose codes have half of their time behind them: these are made anew.
-    fn drop_outdated(&mut self, state: &State) {
-        let half_time = clock::now().plus_ms(usual_ms(state) / 2);
-        self.letters.retain(|&user, letter| {
-            let is_sending = state.link(user).is_some_and(|link| {
-                (link.invitation, link.revision) == (InvitationState::Sending, letter.revision)
-            });
-            is_sending
-                && state.activations().get(&letter.digest, half_time).is_some()
-                && state.user(user).is_some_and(|user| state.invitation_dead_end(user).is_none())
-        });
-    }
-
-    /// Makes codes until enough letters are due for a round. Returns whether it has proposed any.
-    async fn make_codes(&mut self) -> Result<bool> {
-        let (sync, source) = (self.sync, self.source);
-        let wanted = MAILS_AT_ONCE - self.due().count();
-        let users: Vec<_> = {
-            let state = sync.replica.cluster.state();
-            let new = invitable(&state, source).filter(|(id, _)| !self.letters.contains_key(id));
-            let new = new.filter_map(|(id, user)| Some((id, user.link.as_ref()?.revision)));
-            new.take(wanted.min(state.invitation_room(clock::now()))).collect()
-        };
-        if users.is_empty() {
-            return Ok(false);
-        }
-        sync.replica.follow_data_key().await?;
-        let mut codes = Vec::new();
-        for (user, revision) in users {
-            let seed = random::bytes()?;
-            let (code, digest) = code_of(&sync.replica.keys, &seed)?;
-            let (code, due) = (Zeroizing::new(code), Some(tokio::time::Instant::now()));
-            self.letters.insert(user, Letter { code, digest, seed, revision, due, pause: RETRY });
-            codes.push((user, digest));
-        }
-        let for_ms = sync.replica.cluster.look(usual_ms);
-        let invite = InvitePeople { source, node: sync.replica.node(), for_ms, codes };
-        sync.replica.propose_alone(invite.into()).await?;
-        Ok(true)
-    }
-
-    /// The letters of the next round.
-    fn due(&self) -> impl Iterator<Item = (&UserId, &Letter)> {
-        let now = tokio::time::Instant::now();
-        let is_due = move |letter: &Letter| letter.due.is_some_and(|due| due <= now);
-        self.letters.iter().filter(move |(_, letter)| is_due(letter)).take(MAILS_AT_ONCE)
-    }
-
-    /// Their mails, to the addresses that the users have now. The state has no code for somebody who
-    /// has enrolled or left meanwhile.
-    fn mails(&self, state: &State) -> Vec<(UserId, Message)> {
-        let mail = |(&user, letter): (&UserId, &Letter)| {
-            state.activations().get(&letter.digest, state.time())?;
-            Some((user, invitation_mail(state, user, &letter.code, false, state.time())?))
-        };
-        self.due().filter_map(mail).collect()
-    }
-
-    async fn record_sent(&mut self) -> Result<()> {
-        let sent = self.letters.iter().filter(|(_, letter)| letter.due.is_none());
-        let (users, codes): (Vec<_>, Vec<_>) =
-            sent.map(|(&user, letter)| (user, (letter.digest, letter.seed))).unzip();
-        if !users.is_empty() {
-            let for_ms = self.sync.replica.cluster.look(usual_ms);
-            start_reminders(&self.sync.replica, codes, for_ms).await?;
-            self.sync.replica.propose_alone(NoteInvited { users }.into()).await?;
-            self.letters.retain(|_, letter| letter.due.is_some());
-        }
-        Ok(())
-    }
-}
-
-impl Letter {
-    /// Notes that no mail server has taken it. Returns whether any other mail would fail, too. If not,
-    /// the others go first.
-    fn fail(&mut self, error: &DeliveryError) -> bool {
-        log_throttle::once_a_second("invitation", |suppressed| {
-            let error = chain(error);
-            tracing::warn!(error, suppressed, "cannot mail an invitation; will retry");
-        });
-        let concerns_all = concerns_all_mail(error);
-        if !concerns_all {
-            self.due = Some(tokio::time::Instant::now() + self.pause);
-            self.pause = RETRY_MAX.min(2 * self.pause);
-        }
-        concerns_all
-    }
+        && mail_obstacle(state).is_none()
 }

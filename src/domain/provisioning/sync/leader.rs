@@ -1,4 +1,4 @@
-//! The leader's work for all sources: runs, invitations, and the sweep of leavers.
+//! The leader's work for all sources: runs, and the sweep of leavers.
 //!
 //! The state says what is due, so a new leader simply goes on. Each job of each source goes at its
 //! own pace: a controller that hangs holds up no other domain, and no approval.
@@ -20,7 +20,6 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use super::Synchroniser;
-use super::invitation::has_invitations;
 use super::pace::Pace;
 use super::run::RunEnding;
 use super::schedule::is_due;
@@ -39,7 +38,6 @@ const REFUSED_PAUSE_MS: u64 = 31 * 60 * 1000;
 enum Job {
     Run,
     Sweep,
-    Invite,
 }
 
 /// For each source whose account was refused: when that run ended.
@@ -105,10 +103,6 @@ impl Synchroniser {
         let done = match job {
             Job::Run => self.run_source(id).await.map(Some),
             Job::Sweep => self.sweep_leavers(id).await.map(|()| None),
-            Job::Invite => {
-                self.invite_people(id).await;
-                Ok(None)
-            }
         };
         match &done {
             // A refusal says that an administrator has changed the source meanwhile.
@@ -153,7 +147,6 @@ fn due_jobs(state: &State, refusals: &Refusals, now: Timestamp) -> Vec<(SourceId
         [
             (is_due(state, id, now) && !spares_account).then_some((id, Job::Run)),
             needs_sweep.then_some((id, Job::Sweep)),
-            has_invitations(state, id).then_some((id, Job::Invite)),
         ]
     };
     state.sources().flat_map(|(id, _)| of_source(id)).flatten().collect()

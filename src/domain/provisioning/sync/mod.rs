@@ -17,7 +17,7 @@ mod feed;
 mod fetch;
 mod group_tally;
 pub mod handler;
-mod invitation;
+pub mod invitation;
 pub mod leader;
 pub mod metrics;
 mod namesake;
@@ -34,7 +34,6 @@ use std::sync::Arc;
 
 use watchword_admin_kit::{AdminError, Replica};
 use watchword_core::node::NodeId;
-use watchword_delivery::Deliveries;
 
 use self::reader::PeopleReader;
 
@@ -44,17 +43,11 @@ pub struct Synchroniser {
     replica: Replica,
     /// Reads the people of directories.
     people_reader: Arc<dyn PeopleReader>,
-    /// They carry the invitations.
-    deliveries: Arc<Deliveries>,
 }
 
 impl Synchroniser {
-    pub fn new(
-        replica: Replica,
-        people_reader: Arc<dyn PeopleReader>,
-        deliveries: Arc<Deliveries>,
-    ) -> Self {
-        Self { replica, people_reader, deliveries }
+    pub fn new(replica: Replica, people_reader: Arc<dyn PeopleReader>) -> Self {
+        Self { replica, people_reader }
     }
 
     /// The node for which it acts.

@@ -6,12 +6,14 @@ use watchword_api::{self as api, LETTERS_MAX, LetterEffect, Letters};
 use watchword_base::{clock, compiled_here};
 use watchword_cluster::off_thread;
 use watchword_core::access::actor::Actor;
+use watchword_core::access::revocation::Issuer;
 use watchword_core::campaign::outreach::NewCode;
 use watchword_core::campaign::{Campaign, Standing};
 use watchword_core::command::{IssueLetter, Refusal};
 use watchword_core::id::{CampaignId, UserId};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
+use watchword_core::user::reminder::CodeSeed;
 use watchword_delivery::letter::print::{AddressedLetter, document};
 
 use super::{find_campaign, members};
@@ -82,7 +84,7 @@ pub(super) fn effect(
     if state.settings().app_url().is_empty() {
         return Err("the public URL (app.url) is not set");
     }
-    let is_repeatable = repeatable_seed(state, user, now).is_some();
+    let is_repeatable = letter_seed(state, user, now).is_some();
     if state.has_guest_code(user) && is_repeatable && state.rules().has_outbox {
         let obstacle = state.user(user).and_then(|user| state.portal_obstacle(user));
         return obstacle.map_or(Ok(LetterEffect::GuestCode), Err);
@@ -101,6 +103,15 @@ pub(super) fn effect(
     })
 }
 
+/// The seed of the code that a letter repeats. An administrator's code ends with that administrator's rights, so
+/// it must not become the campaign's. A guest's code stays its issuer's.
+fn letter_seed(state: &State, user: UserId, now: Timestamp) -> Option<CodeSeed> {
+    let open = state.activations().of_user(user, now)?;
+    let has_owner = matches!(open.issuer, Some(Issuer::Administrator(_) | Issuer::Key(_)));
+    let may_repeat = open.campaign.is_some() || open.chooses_password || !has_owner;
+    repeatable_seed(state, user, now).filter(|_| may_repeat)
+}
+
 /// Records a letter for `user`. Returns whether that has ended a code.
 ///
 /// The letter repeats the open code, so that emails and letters which went out keep working. Only a lost letter,
@@ -117,7 +128,7 @@ async fn issue(
     let open = state.activations().of_user(user, now).map(|invitation| invitation.digest);
     let code_from = |seed| code_of(&caller.keys, &seed).map(|(_, digest)| NewCode { digest, seed });
     let is_lost = is_named && state.has_letter(campaign, user, now);
-    let seed = if is_lost { None } else { repeatable_seed(&state, user, now) };
+    let seed = if is_lost { None } else { letter_seed(&state, user, now) };
     let code = match seed.map(code_from).transpose()? {
         Some(code) if Some(code.digest) == open => code,
         _ => code_from(caller.draw()?)?,

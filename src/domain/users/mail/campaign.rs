@@ -2,7 +2,8 @@
 
 use watchword_admin_kit::mail::Reader;
 use watchword_admin_kit::mail::invitation::{
-    BY_HAND, REMINDER, SET_UP, SUBJECT, SUBJECT_BY, WHY, invitation_url,
+    BY_HAND, BY_HAND_IN_APP, CHOOSE_PASSWORD, REMINDER, SET_UP, SUBJECT, SUBJECT_BY, WHY,
+    invitation_url,
 };
 use watchword_admin_kit::mail::reminder::OpenCode;
 use watchword_api::PORTAL_PAGE;
@@ -79,14 +80,21 @@ impl CampaignLetter<'_> {
     fn add_link(&self, state: &State, letter: &mut Letter, language: Language) -> Option<()> {
         let site = state.settings().app_url();
         let address = typed_address(&site);
+        let is_guest = self.code.is_some() && state.has_guest_code(self.user);
         let (url, by_hand) = match self.code {
             Some(code) => {
+                let url = invitation_url(state.settings(), &code.text, true)?;
+                let (phrase, address) = match self.channel {
+                    // A guest cannot sign in yet, so the code comes first.
+                    _ if is_guest => (BY_HAND_IN_APP, typed_address(url.split('#').next()?)),
+                    Channel::Paper => (BY_HAND_ON_PAPER, address),
+                    Channel::Email => (BY_HAND, address),
+                };
                 let until = letter.moment(code.expires);
                 let values =
                     [("{address}", address), ("{code}", &**code.text), ("{until}", &*until)];
-                let phrase =
-                    if self.channel == Channel::Paper { BY_HAND_ON_PAPER } else { BY_HAND };
-                (invitation_url(state.settings(), &code.text, true)?, letter.say(phrase, &values))
+                let by_hand = letter.say(phrase, &values);
+                (url, by_hand)
             }
             None if site.is_empty() => return None,
             None => {
@@ -94,7 +102,9 @@ impl CampaignLetter<'_> {
                 (url, letter.say(SIGN_IN, &[("{address}", address)]))
             }
         };
-        if self.channel == Channel::Paper {
+        if is_guest {
+            letter.paragraph(letter.say(CHOOSE_PASSWORD, &[]));
+        } else if self.channel == Channel::Paper {
             letter.paragraph(letter.say(SCAN, &[]));
         }
         let label = SET_UP.in_language(language);

@@ -160,7 +160,7 @@ impl<'a> ChangeWords<'a> {
             ],
             Some(NoticeAuthor::Invited) => vec![(BY, say(BY_INVITED))],
             Some(NoticeAuthor::App) => vec![(BY, say(BY_APP))],
-            Some(NoticeAuthor::Administrator) => vec![(BY, say(BY_HELP_DESK))],
+            Some(NoticeAuthor::Administrator | NoticeAuthor::Job) => vec![(BY, say(BY_HELP_DESK))],
             Some(NoticeAuthor::Source) => vec![(BY, say(BY_SOURCE))],
             None => Vec::new(),
         };
@@ -189,7 +189,9 @@ impl<'a> ChangeWords<'a> {
             letter.paragraph(letter.say(WAITS, &[("{until}", &until)]));
         }
         let (if_so, label) = match self.notice.author {
-            Some(NoticeAuthor::Administrator | NoticeAuthor::Source) => (IF_EXPECTED, NOT_EXPECTED),
+            Some(NoticeAuthor::Administrator | NoticeAuthor::Job | NoticeAuthor::Source) => {
+                (IF_EXPECTED, NOT_EXPECTED)
+            }
             Some(NoticeAuthor::Person { .. } | NoticeAuthor::Invited | NoticeAuthor::App)
             | None => (IF_YOU, NOT_ME),
         };

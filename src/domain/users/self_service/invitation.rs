@@ -15,7 +15,7 @@ use watchword_keys::Keyring;
 
 use super::password::own_login;
 use crate::SelfService;
-use crate::user::invitation::mail_invitation;
+use crate::user::invitation::await_email;
 
 #[compiled_here]
 impl Handler<api::RequestInvitation> for SelfService {
@@ -38,17 +38,17 @@ impl Handler<api::RequestInvitation> for SelfService {
             Some(seed) => seed,
             None => caller.draw()?,
         };
-        let (text, digest) = code_of(&caller.keys, &seed)?;
+        let (_, digest) = code_of(&caller.keys, &seed)?;
         let request =
             RequestInvitation { user, node: caller.node(), code: NewCode { digest, seed } };
         match caller.replica.propose_alone(request.into()).await {
             Err(AdminError::Refused(Refusal::NoChange)) => return Err(too_soon()),
             proposed => proposed?,
         }
-        mail_invitation(caller, user, &text).await.map_err(|reason| {
-            tracing::warn!(reason, "cannot email an invitation that a user has requested");
-            AdminError::Conflict("cannot send the invitation email; try again later".to_owned())
-        })
+        let email = await_email(caller, user).await;
+        let Some(reason) = email.unsent.filter(|_| !email.is_queued) else { return Ok(()) };
+        tracing::warn!(reason, "cannot email an invitation that a user has requested");
+        Err(AdminError::Conflict("cannot send the invitation email; try again later".to_owned()))
     }
 
     /// The log limits the emails, so a copy sends none.

@@ -10,6 +10,7 @@ use watchword_core::Refusal;
 use watchword_core::command::DisputeChange;
 use watchword_core::language::Language;
 use watchword_core::state::State;
+use watchword_keys::Keyring;
 
 use crate::SelfService;
 use crate::mail::change::ChangeWords;
@@ -69,18 +70,18 @@ fn notice_of(caller: &Caller, state: &State, link: &str) -> Result<Option<u64>> 
     let Some((number, shown)) = link.split_once('-') else { return Ok(None) };
     let known = number.parse().ok().filter(|number| state.notices().get(*number).is_some());
     let Some(number) = known else { return Ok(None) };
-    let right = proof(caller, state, number)?;
+    let right = proof(&caller.keys, state, number)?;
     let is_valid = verify_slices_are_equal(right.as_bytes(), shown.as_bytes()).is_ok();
     Ok(is_valid.then_some(number))
 }
 
 /// The link of the notice with this number, behind the address of the portal.
-pub(super) fn dispute_link(caller: &Caller, state: &State, number: u64) -> Result<String> {
-    let proof = proof(caller, state, number)?;
+pub(crate) fn dispute_link(keys: &Keyring, state: &State, number: u64) -> Result<String> {
+    let proof = proof(keys, state, number)?;
     Ok(format!("not-me/{number}-{proof}"))
 }
 
-fn proof(caller: &Caller, state: &State, number: u64) -> Result<String> {
+fn proof(keys: &Keyring, state: &State, number: u64) -> Result<String> {
     let binding = state.link_binding(number).ok_or(Refusal::NoticeUnknown)?;
-    Ok(HEXLOWER.encode(&caller.keys.short_digest("objection", &[&binding])?))
+    Ok(HEXLOWER.encode(&keys.short_digest("objection", &[&binding])?))
 }

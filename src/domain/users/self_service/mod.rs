@@ -6,6 +6,5 @@ mod code_draft;
 mod enrolment;
 mod help_call;
 pub(crate) mod invitation;
-mod link;
-pub mod notice;
+pub(crate) mod link;
 pub(crate) mod password;

@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use watchword_admin_kit::mail::invitation::{invitation_mail, invitation_url, usual_ms};
-use watchword_admin_kit::mail::reminder::{code_of, start_reminders};
+use watchword_admin_kit::mail::reminder::{
+    code_of, current_code, repeatable_seed, start_reminders,
+};
 use watchword_admin_kit::user::method::parse_id;
 use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, Invitation, InvitationView, UserView};
@@ -12,11 +14,15 @@ use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_core::Refusal;
+use watchword_core::access::permission::Permission;
 use watchword_core::command::{ChoosePassword, Command, InviteApp, WithdrawInvitation};
 use watchword_core::id::UserId;
+use watchword_core::outbox::{MessageId, Priority, Topic};
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::user::User;
+use watchword_core::user::reminder::CodeSeed;
+use watchword_delivery::DeliveryError;
 use zeroize::Zeroizing;
 
 use super::user_by_id;
@@ -25,6 +31,7 @@ use crate::self_service::password::field_error;
 
 /// How long an administrator waits for an invitation to be sent.
 const MAIL_TIMEOUT: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(25);
 /// Why an invitation is not mailed to a user who [outranks](State::outranks_a_supplier) those who could
 /// read it.
 pub(crate) const OUTRANKS_MAIL: &str = "administrators with fewer permissions than this user can redirect email, so hand the code over \
@@ -38,7 +45,7 @@ impl Handler<api::InviteUser> for Users {
         let spec = op.body;
         let state = caller.state().await?;
         let (user, record) = caller.find_visible(&state, api::InviteUser::NEEDS, &op.user)?;
-        let chooses_password = spec.choose_password;
+        let chooses_password = spec.choose_password || state.awaits_password(user);
         check_not_expired(record)?;
         if !chooses_password {
             check_usable(&state, record)?;
@@ -55,7 +62,15 @@ impl Handler<api::InviteUser> for Users {
                 "cannot send the invitation email: {missing}"
             )));
         }
-        let seed = caller.draw()?;
+        // Whoever sees a guest's code can sign in as the guest. A help desk only has it emailed again.
+        let may_see_code = !chooses_password
+            || state
+                .check_permission(&caller.context.actor, Permission::EditUsers, Some(user))
+                .is_ok();
+        let was_emailed = state.invitation_seed(user, clock::now()).is_some();
+        let repeats = spec.mail && !spec.choose_password && !may_see_code && was_emailed;
+        let repeated = if repeats { reusable_seed(caller, &state, user)? } else { None };
+        let seed = repeated.map_or_else(|| caller.draw(), Ok)?;
         let (code, digest) = code_of(&caller.keys, &seed)?;
         let for_ms = match spec.seconds {
             api::InvitationSpec::AS_SET => usual_ms(&state),
@@ -68,8 +83,20 @@ impl Handler<api::InviteUser> for Users {
         let expires = state.capped_expiry(issuer, clock::now().plus_ms(for_ms));
         let by = caller.caller_name(&state);
         let replaces = spec.replaces.as_deref().map(parse_id).transpose()?;
-        let command =
-            Command::from(InviteApp { digest, user, by, for_ms, replaces, chooses_password });
+        let withheld = if spec.mail { why_withheld(&state, user) } else { None };
+        let is_mailed = spec.mail && withheld.is_none();
+        let has_outbox = state.rules().has_outbox;
+        let invite = InviteApp {
+            digest,
+            user,
+            by,
+            for_ms,
+            replaces,
+            chooses_password: chooses_password && repeated.is_none(),
+            seed: has_outbox.then_some(seed),
+            email: (has_outbox && is_mailed).then_some(Priority::Requested),
+        };
+        let command = Command::from(invite.clone());
         if chooses_password && !caller.is_repeated() {
             caller.check(&state, &command)?;
             // Only the portal can take the password.
@@ -84,29 +111,29 @@ impl Handler<api::InviteUser> for Users {
         let made = |state: &State| state.activations().get(&digest, state.time()).copied();
         let made = caller.cluster.look(made);
         let expires = rfc3339(made.map_or(expires, |invitation| invitation.expires));
-        let is_mailed = spec.mail && !state.outranks_a_supplier(user);
-        let unsent = if is_mailed {
-            mail_invitation(caller, user, &code).await.err()
+        let email = if !is_mailed {
+            EmailProgress { unsent: withheld, ..EmailProgress::default() }
+        } else if has_outbox {
+            await_email(caller, user).await
         } else {
-            spec.mail.then(|| OUTRANKS_MAIL.to_owned())
+            let unsent = email_before_upgrade(caller, &invite, seed).await.err();
+            EmailProgress { has_failed: unsent.is_some(), unsent, is_queued: false }
         };
-        let mail_failed = is_mailed && unsent.is_some() && !state.carriers(Medium::Mail).is_empty();
-        if spec.mail
-            && unsent.is_none()
-            && let Err(error) = start_reminders(&caller.replica, vec![(digest, seed)], for_ms).await
-        {
-            tracing::warn!(
-                error = chain(&error),
-                "an invitation was mailed, but no reminders follow"
-            );
-        }
         let is_portal_only = state.invites_only_to_portal(record) || chooses_password;
         let is_for_portal = is_portal_only
             || (made.is_some_and(|invitation| invitation.replaces.is_none())
                 && state.portal_obstacle(record).is_none());
-        let link = |to_portal| invitation_url(state.settings(), &code, to_portal);
-        let (url, portal_url) = (link(is_portal_only), link(true).filter(|_| is_for_portal));
-        Ok(Invitation { code, expires, url, portal_url, unsent, mail_failed })
+        let link =
+            |to_portal| invitation_url(state.settings(), &code, to_portal).filter(|_| may_see_code);
+        Ok(Invitation {
+            url: link(is_portal_only),
+            portal_url: link(true).filter(|_| is_for_portal),
+            code: if may_see_code { code } else { String::new() },
+            expires,
+            unsent: email.unsent,
+            mail_failed: email.has_failed,
+            queued: email.is_queued,
+        })
     }
 }
 
@@ -171,18 +198,123 @@ impl Handler<api::ChooseFirstPassword> for Users {
     }
 }
 
-/// Mails an invitation to its user. The error says why no mail server accepted it.
-pub(crate) async fn mail_invitation(
-    caller: &Caller,
+/// An invitation of a bulk action.
+pub(crate) struct PlannedInvitation {
+    pub command: InviteApp,
+    pub seed: CodeSeed,
+}
+
+/// Invites `user` by email, among many. A link that the user has keeps working, and a guest stays a guest.
+pub(crate) fn bulk_invitation(
+    worker: &Caller,
+    state: &State,
     user: UserId,
-    code: &str,
+) -> Result<PlannedInvitation> {
+    let repeated = reusable_seed(worker, state, user)?;
+    let seed = repeated.map_or_else(|| worker.draw(), Ok)?;
+    let has_outbox = state.rules().has_outbox;
+    let command = InviteApp {
+        digest: code_of(&worker.keys, &seed)?.1,
+        user,
+        by: worker.caller_name(state),
+        for_ms: usual_ms(state),
+        replaces: None,
+        chooses_password: state.awaits_password(user) && repeated.is_none(),
+        seed: has_outbox.then_some(seed),
+        email: has_outbox.then_some(Priority::Bulk),
+    };
+    Ok(PlannedInvitation { command, seed })
+}
+
+/// The seed of the invitation of `user`, if that may be emailed again and last longer. A code for a phone
+/// call may not, because it needs no password, and neither may a guest's code that was handed over.
+fn reusable_seed(caller: &Caller, state: &State, user: UserId) -> Result<Option<CodeSeed>> {
+    let now = clock::now();
+    let Some((open, record)) = state.activations().of_user(user, now).zip(state.user(user)) else {
+        return Ok(None);
+    };
+    let may_last = if open.chooses_password {
+        state.invitation_seed(user, now).is_some()
+    } else {
+        open.portal_only_from.is_some() || state.portal_obstacle(record).is_some()
+    };
+    let seed = repeatable_seed(state, user, now).filter(|_| may_last && state.rules().has_outbox);
+    Ok(current_code(&caller.keys, state, user, seed, now)?.and(seed))
+}
+
+fn why_withheld(state: &State, user: UserId) -> Option<String> {
+    if state.outranks_a_supplier(user) {
+        return Some(OUTRANKS_MAIL.to_owned());
+    }
+    state.carriers(Medium::Mail).is_empty().then(|| DeliveryError::NoProvider.to_string())
+}
+
+/// What has become of the email with an invitation.
+#[derive(Default)]
+pub(crate) struct EmailProgress {
+    /// Why it has not gone out.
+    pub unsent: Option<String>,
+    pub has_failed: bool,
+    pub is_queued: bool,
+}
+
+impl EmailProgress {
+    pub(crate) fn of(state: &State, user: UserId) -> Self {
+        let outbox = state.outbox();
+        let topics = [Topic::Invitation, Topic::SyncInvitation];
+        let Some(record) = topics.into_iter().find_map(|it| outbox.get(MessageId::to(user, it)))
+        else {
+            return Self::default();
+        };
+        let has_failed = !record.reason.is_empty();
+        let unsent = if has_failed { &*record.reason } else { "it is waiting in the outbox" };
+        Self {
+            unsent: Some(unsent.to_owned()),
+            has_failed,
+            is_queued: outbox.due(record).is_some(),
+        }
+    }
+}
+
+/// Waits until the outbox has tried the invitation of `user`, but not for long.
+pub(crate) async fn await_email(caller: &Caller, user: UserId) -> EmailProgress {
+    let deadline = tokio::time::Instant::now() + MAIL_TIMEOUT;
+    loop {
+        let progress = caller.cluster.look(|state| {
+            let is_open = state.outbox().get(MessageId::to(user, Topic::Invitation)).is_some();
+            if is_open { EmailProgress::of(state, user) } else { EmailProgress::default() }
+        });
+        if !progress.is_queued || progress.has_failed || tokio::time::Instant::now() >= deadline {
+            return progress;
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Emails an invitation that the outbox does not have, because the cluster is below feature level 6.
+pub(crate) async fn email_before_upgrade(
+    caller: &Caller,
+    invite: &InviteApp,
+    seed: CodeSeed,
 ) -> Result<(), String> {
+    if invite.email.is_some() {
+        return Ok(());
+    }
+    let (code, digest) = code_of(&caller.keys, &seed).map_err(|error| chain(&error))?;
     let (carriers, mail) = caller.cluster.look(|state| {
-        (state.carriers(Medium::Mail), invitation_mail(state, user, code, false, state.time()))
+        (
+            state.carriers(Medium::Mail),
+            invitation_mail(state, invite.user, &code, false, state.time()),
+        )
     });
     let mail = mail.ok_or("the invitation is no longer valid")?;
     let sent = caller.reach.deliveries.send(&carriers, &mail, MAIL_TIMEOUT).await;
-    sent.map(drop).map_err(|error| chain(&error))
+    sent.map_err(|error| chain(&error))?;
+    if let Err(error) = start_reminders(&caller.replica, vec![(digest, seed)], invite.for_ms).await
+    {
+        tracing::warn!(error = chain(&error), "an invitation was mailed, but no reminders follow");
+    }
+    Ok(())
 }
 
 /// Refuses to invite somebody who cannot sign in any more.

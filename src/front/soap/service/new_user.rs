@@ -59,7 +59,11 @@ pub(super) async fn invite(caller: &SoapCaller, user: String) -> SoapResult<()> 
         replaces: None,
         choose_password: false,
     };
-    let failure = match caller.call(api::InviteUser { user, body }).await.map(|sent| sent.unsent) {
+    let failure = match caller
+        .call(api::InviteUser { user, body })
+        .await
+        .map(|sent| sent.unsent.filter(|_| !sent.queued))
+    {
         Ok(None) => return Ok(()),
         Ok(Some(reason)) => Failure::new(StatusCode::BAD_GATEWAY, reason),
         Err(failure) => failure,

@@ -141,3 +141,37 @@ fn a_letter_does_not_replace_the_invitation_of_a_guest() {
         assert!(is_valid(&at, &code).await);
     });
 }
+
+#[test]
+fn no_code_that_an_administrator_has_seen_outlives_that_role_through_a_letter() {
+    flow(async |at| {
+        at.set("app.url", URL).await;
+        at.user("jo").with_password(PASSWORD).in_groups(&["sales"]).await;
+        at.user("guest").in_groups(&["sales"]).await;
+        let ed = at.user("ed").with_password(PASSWORD).with_hotp().await;
+        let body = api::GrantView { role: "administrator".to_owned(), groups: Vec::new() };
+        at.perform(api::AddAdministrator { user: "ed".to_owned(), body }).await.done();
+        add(&at, enrolment(&at, "sales", 100).await).await;
+        let passcode = Some(ed.passcode(0));
+        let username = "ed".to_owned();
+        let secret = at
+            .sign_in(api::SignIn {
+                username,
+                password: text(PASSWORD),
+                passcode,
+                ..Default::default()
+            })
+            .await;
+        let mut invitation = crate::people::guest::invitation("jo");
+        invitation.body.choose_password = false;
+        let seen = at.perform_as(&secret, invitation).await.done().code;
+        assert_eq!(effect(&at, "jo").await, Some(LetterEffect::ReplacesInvitation));
+        assert!(print(&at, &["jo"]).await != seen && !is_valid(&at, &seen).await);
+
+        at.perform(crate::people::guest::invitation("guest")).await.done();
+        let body = LetterRequest { users: vec!["guest".to_owned()] };
+        at.perform_as(&secret, api::PrintLetters { name: "sales".to_owned(), body })
+            .await
+            .refused();
+    });
+}

@@ -3,6 +3,7 @@
 use watchword_api::{AlertKind, CountPeople, RuleSpec};
 
 use super::{MOMENT, add_source, alerts, audited, hire, run};
+use crate::harness::Treatment;
 use crate::harness::{Outcome as _, Scene, assert_says, flow, minutes, press, text};
 
 const URL: &str = "https://mfa.example.org";
@@ -71,16 +72,16 @@ fn nobody_is_shown_as_invited_before_a_mail_server_has_taken_the_mail() {
 }
 
 #[test]
-fn a_help_desk_whose_mail_fails_has_invited_nobody_until_it_takes_a_code() {
+fn a_help_desk_whose_mail_is_rejected_has_invited_nobody_until_it_takes_a_code() {
     flow(async |at| {
         at.set("app.url", URL).await;
-        at.mail_server().await;
+        let server = at.mail_server().await;
         let mut tab = at.console("ann", "owner", &[]).await;
         hire(&at, 1);
         add_source(&at, "corp", RuleSpec::default()).await;
         use_directory_in_portal(&at).await;
         run(&at).await;
-        at.cut("mail");
+        server.script(|_| Treatment::RefuseRecipient("550 5.1.1 no such user"));
         tab.open("/people/named/p0").await;
         press(&mut tab, "Send invitation", &[]).await;
         assert_says(&tab, "Email not sent.");

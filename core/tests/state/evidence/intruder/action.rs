@@ -189,7 +189,9 @@ impl Action {
                     by: by(),
                     for_ms,
                     replaces: None,
-                    chooses_password: false, seed: None, email: None,
+                    chooses_password: false,
+                    seed: None,
+                    email: None,
                 }
                 .into()
             }

@@ -413,6 +413,9 @@ fn invite(args: &InviteArgs) -> Done {
     }
     match invitation.unsent {
         None => Ok(()),
+        Some(reason) if invitation.queued => Err(Failure::new(format!(
+            "the invitation email has not been sent yet, and stays queued (see: watchword outbox): {reason}"
+        ))),
         Some(reason) => Err(Failure::new(format!(
             "cannot send the invitation email (give the activation code to {} manually): {reason}",
             args.user
@@ -422,6 +425,9 @@ fn invite(args: &InviteArgs) -> Done {
 
 fn print_invitation(invitation: &Invitation) -> Done {
     let Invitation { code, expires, url, portal_url, .. } = invitation;
+    if code.is_empty() {
+        return print_line(&format!("the guest's invitation is valid until {expires}"));
+    }
     let rows = [("code", code.clone()), ("until", expires.clone())].into_iter();
     let other_link = portal_url.clone().filter(|_| portal_url != url);
     let shown = properties(rows.chain(other_link.map(|url| ("portal", url))));

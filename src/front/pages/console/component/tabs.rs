@@ -9,18 +9,18 @@ pub(crate) struct Tabs {
     /// What a screen reader calls them.
     name: &'static str,
     /// Each with its label, its page, and whether it is the open one.
-    tabs: Vec<(&'static str, String, bool)>,
+    tabs: Vec<(String, String, bool)>,
 }
 
 impl Tabs {
     pub(crate) fn new(
         name: &'static str,
-        tabs: impl Iterator<Item = (&'static str, String)>,
+        tabs: impl Iterator<Item = (impl Into<String>, String)>,
         open: &str,
     ) -> Self {
         let tabs = tabs.map(|(label, page)| {
             let is_open = page == open;
-            (label, page, is_open)
+            (label.into(), page, is_open)
         });
         Self { name, tabs: tabs.collect() }
     }

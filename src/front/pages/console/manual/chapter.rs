@@ -56,6 +56,7 @@ const CHAPTERS: &[(&str, &str)] = &[
     ("people/named/*/verify", "users/recovery"),
     ("policies", "access/policies"),
     ("policies/passkey-roots", "methods/passkeys"),
+    ("outbox", "methods/outbox"),
     ("providers", "methods/sms-and-calls"),
     ("providers/push", "methods/push"),
     ("providers/recordings", "methods/email"),

@@ -131,8 +131,13 @@ fn state(user: &UserView) -> Option<(String, &'static str)> {
         ),
         UserState::Enabled if is_enrolled(user) => return None,
         UserState::Enabled if has_unsent_invitation(user) => (
-            "Not enrolled. The invitation email has not been sent.".to_owned(),
-            "Delivery is retried automatically. Check the user's email address and the SMTP server.",
+            match &user.invitation_unsent {
+                Some(why) => {
+                    format!("Not enrolled. The invitation email has not been sent: {why}.")
+                }
+                None => "Not enrolled. The invitation email has not been sent.".to_owned(),
+            },
+            "Check the user's email address. The Outbox page shows whether it is tried again.",
         ),
         UserState::Enabled if user.invited_until.is_some() => {
             ("Not enrolled.".to_owned(), "Ask the user to open the invitation link on their phone.")

@@ -66,8 +66,10 @@ pub(crate) fn actions(
     let recover = || person.link("Recover access", "recover");
     let replace = || person.link("Replace phone", "replace");
     let usual = [
-        invite().when(!is_enrolled(user)),
-        person.button("Invite as guest", "invite-guest").when(may_invite_guest(cx, user)),
+        invite().when(!is_enrolled(user) && !user.expired),
+        person
+            .button("Invite as guest", "invite-guest")
+            .when(may_invite_guest(cx, user) && !user.expired),
         recover().when(recovery.is_available && is_enrolled(user)),
         verification::button(cx, person, recovery),
         lift("Unlock").when(user.can_be_unlocked()),
@@ -83,8 +85,8 @@ pub(crate) fn actions(
                 .link("Grant one-time bypass", "bypass")
                 .when(user.state == UserState::Enabled),
         },
-        invite().when(is_enrolled(user)),
-        Some(person.link("Create custom invitation", "invite")),
+        invite().when(is_enrolled(user) && !user.expired),
+        person.link("Create custom invitation", "invite").when(!user.expired),
         person.button("Revoke invitation", "end-invitation").when(is_invited(user)),
         person.link("Block", "block").dangerous().when(user.state != UserState::Blocked),
     ];
@@ -231,6 +233,15 @@ async fn invite(
         Err(PageError::Refused { reason: why, .. }) => {
             Invitation { unsent: Some(why), ..invite(false).await? }
         }
+        Ok(Invitation { unsent: Some(why), queued: true, .. }) if if_unsent == IfUnsent::Revoke => {
+            let news = format!("The invitation is queued, and has not been sent yet: {why}.");
+            return cx.done(&person.page, &news);
+        }
+        Ok(Invitation { unsent: Some(why), code, .. }) if code.is_empty() => {
+            let notice = Text::notice(Tone::Warn, "Email not sent.", sentence(&why));
+            let view = View::new(format!("Invitation for {}", person.name()));
+            return cx.show(view.with(notice).with(back(person)));
+        }
         Ok(Invitation { unsent: Some(why), mail_failed: true, .. })
             if if_unsent == IfUnsent::Revoke =>
         {
@@ -246,10 +257,12 @@ async fn invite(
     };
     let Invitation { code, expires, url, portal_url, unsent, .. } = invitation;
     let Some(why) = unsent else {
+        let is_replaced = person.user.invited_until.is_some() && !code.is_empty();
+        let earlier = if is_replaced { " The earlier link no longer works." } else { "" };
         return cx.done(
             &person.page,
             &format!(
-                "Invitation sent to {}. The single-use link expires at {expires}.{old}",
+                "Invitation sent to {}. The single-use link expires at {expires}.{earlier}{old}",
                 person.user.mail
             ),
         );

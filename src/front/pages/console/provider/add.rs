@@ -38,7 +38,12 @@ pub(super) async fn add(cx: ConsoleRequest) -> PageResult {
     let replace = Field::check("replace", "Replace an existing provider with the same name", false);
     let trust =
         connection::trust_fields(&[], &[]).into_iter().filter(|_| kind != ProviderKind::Sip);
-    let rare = [connection::timeout_field(connection::USUAL_TIMEOUT_MS)].into_iter().chain(trust);
+    let sends_sms = matches!(kind, ProviderKind::Twilio | ProviderKind::Smpp | ProviderKind::Http);
+    let limits = connection::limit_fields("segments", None).into_iter().filter(|_| sends_sms);
+    let rare = [connection::timeout_field(connection::USUAL_TIMEOUT_MS)]
+        .into_iter()
+        .chain(limits)
+        .chain(trust);
     let fields = [name].into_iter().chain(kind.fields()).chain(kind.account_fields());
     let fields = fields.chain(Field::folded("Advanced", rare.chain([replace])));
     let back = if kind == ProviderKind::Webhook { WEBHOOK_PAGE } else { PHONE_PAGE };
@@ -60,6 +65,8 @@ fn read(kind: ProviderKind, form: &FormData) -> Result<ProviderSpec, Mistake> {
         replace: form.has("replace"),
         gateway: kind.gateway(form)?,
         timeout_ms: connection::timeout_ms(form)?,
+        per_minute: connection::limit(form, "per_minute")?,
+        per_day: connection::limit(form, "per_day")?,
         authorities: connection::authorities(form),
         fingerprints: connection::fingerprints(form),
         through: Vec::new(),

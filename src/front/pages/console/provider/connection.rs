@@ -1,7 +1,7 @@
 //! The fields that say how nodes connect to a provider: its host, its certificate, and how long they
 //! wait.
 
-use watchword_api::PROVIDER_TIMEOUT_MS;
+use watchword_api::{PROVIDER_TIMEOUT_MS, ProviderView};
 
 use crate::console::component::{Field, Mistake};
 use crate::console::shared::form_data::FormData;
@@ -43,6 +43,27 @@ pub(super) fn timeout_ms(form: &FormData) -> Result<Option<u64>, Mistake> {
     let seconds =
         seconds.map_err(|_| Mistake { field: "timeout", text: "Enter a whole number" })?;
     Ok(seconds.map(|seconds| seconds.saturating_mul(1_000)))
+}
+
+/// The fields for the provider's own limits on these `units`.
+pub(super) fn limit_fields(units: &'static str, now: Option<&ProviderView>) -> [Field; 2] {
+    let field = |name, label, value: Option<u32>| {
+        Field::number(name, label, 0..=u32::MAX.into(), units)
+            .optional()
+            .hint("Leave blank to use the preset. 0 means no limit.")
+            .value(value.map(|value| value.to_string()).unwrap_or_default())
+    };
+    [
+        field("per_minute", "Limit per minute", now.and_then(|now| now.per_minute)),
+        field("per_day", "Limit per day", now.and_then(|now| now.per_day)),
+    ]
+}
+
+pub(super) fn limit(form: &FormData, field: &'static str) -> Result<Option<u32>, Mistake> {
+    form.given(field)
+        .map(str::parse)
+        .transpose()
+        .map_err(|_| Mistake { field, text: "Enter a whole number" })
 }
 
 pub(super) fn trust_fields(authorities: &[String], fingerprints: &[String]) -> [Field; 2] {

@@ -44,7 +44,8 @@ pub(super) fn fields(now: Option<&ProviderView>) -> Vec<Field> {
         Some(server) => connection::trust_fields(&server.authorities, &server.fingerprints),
         None => connection::trust_fields(&[], &[]),
     };
-    let rare = [greeting, connection::timeout_field(timeout_ms)].into_iter().chain(trust);
+    let rare = [greeting, connection::timeout_field(timeout_ms)].into_iter();
+    let rare = rare.chain(connection::limit_fields("emails", now)).chain(trust);
     let sections = [
         Field::section("Server", server_fields(server)),
         Field::section("Authentication", account_fields(now)),
@@ -169,6 +170,8 @@ pub(super) fn read(
         account,
         password,
         timeout_ms: connection::timeout_ms(form)?,
+        per_minute: connection::limit(form, "per_minute")?,
+        per_day: connection::limit(form, "per_day")?,
         authorities: connection::authorities(form),
         fingerprints: connection::fingerprints(form),
         through: now.map(|now| now.through.clone()).unwrap_or_default(),

@@ -4,13 +4,14 @@ mod add;
 mod connection;
 mod mail_form;
 mod mail_server;
+mod outbox;
 mod push;
 
 use axum::extract::Path;
-use axum::routing::get;
+use axum::routing::{get, post};
 use watchword_api::{
     AlertKind, AlertView, CountLogins, ListProviders, Medium, ProviderTest, ProviderView,
-    PutProvider, RemoveProvider, TestProvider, UsageQuery,
+    PutProvider, RemoveProvider, RetryOutbox, ShowOutbox, TestProvider, UsageQuery,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -33,6 +34,8 @@ pub(super) fn routes() -> Vec<Route> {
         Route::new("/providers/push", ListProviders::NEEDS, get(push::show)).with_alerts(),
         Route::new("/providers/push/enable", PutProvider::NEEDS, get_or_post(push::enable)),
         Route::new("/providers/webhooks", ListProviders::NEEDS, get(webhooks)).with_alerts(),
+        Route::new("/outbox", ShowOutbox::NEEDS, get(outbox::show)),
+        Route::new("/outbox/retry", RetryOutbox::NEEDS, post(outbox::retry)),
         Route::new("/providers/add", PutProvider::NEEDS, get_or_post(add::add)),
         Route::new("/providers/named/{name}/test", TestProvider::NEEDS, get_or_post(test)),
         Route::new("/providers/named/{name}/remove", RemoveProvider::NEEDS, get_or_post(remove)),

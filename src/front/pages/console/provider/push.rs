@@ -58,6 +58,8 @@ pub(super) async fn enable(cx: ConsoleRequest) -> PageResult {
             authorities: None,
             fingerprints: None,
             through: Vec::new(),
+            per_minute: None,
+            per_day: None,
         };
         cx.call(PutProvider { body }).await?;
         cx.done(PUSH_PAGE, "Push notifications enabled.")

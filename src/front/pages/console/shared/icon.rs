@@ -21,3 +21,4 @@ pub(super) const ADMINISTRATORS: &str = "M8 11a4 4 0 100 8 4 4 0 000-8zM11 12l9-
 pub(super) const CERTIFICATES: &str = "M12 3a6 6 0 100 12 6 6 0 000-12zM9 14l-1 7 4-2 4 2-1-7";
 pub(super) const BACKUPS: &str = "M3 4h18v4H3zM5 8v12h14V8M10 12h4";
 pub(super) const SETTINGS: &str = "M12 8a4 4 0 100 8 4 4 0 000-8zM12 2v3M12 19v3M2 12h3M19 12h3M5 5l2 2M17 17l2 2M19 5l-2 2M7 17l-2 2";
+pub(super) const OUTBOX: &str = "M21 3 10 14M21 3l-7 18-4-7-7-4z";

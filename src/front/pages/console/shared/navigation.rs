@@ -71,6 +71,7 @@ const SECTIONS: [(&str, &[Section]); 5] = [
             section("Audit log", icon::AUDIT_LOG, &["audit"], api::ListChanges::NEEDS),
             section("Reports", icon::REPORTS, &["reports"], api::CountPeople::NEEDS),
             section("Alerts", icon::ALERTS, &["alerts"], api::ListAlerts::NEEDS),
+            section("Outbox", icon::OUTBOX, &["outbox"], api::ShowOutbox::NEEDS),
         ],
     ),
     (
