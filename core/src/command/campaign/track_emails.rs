@@ -41,10 +41,12 @@ impl Apply for TrackEmails {
                 state.issue_campaign_code(campaign, user, code, Some(Issuer::Host));
             }
             let email = Some((at.now, EmailState::Claimed));
-            let keeps_sent = state.rules().has_outbox;
+            let has_outbox = state.rules().has_outbox;
             state.change_outreach(campaign, user, |outreach| {
-                outreach.sent = outreach.last_sent().filter(|_| keeps_sent);
+                outreach.sent = outreach.last_sent().filter(|_| has_outbox);
                 outreach.email = email;
+                // A letter has the code that has ended.
+                outreach.printed = outreach.printed.filter(|_| !(needs_code && has_outbox));
             });
         }
         Ok(())

@@ -85,7 +85,9 @@ fn print_providers(providers: &[OutboxProvider]) -> Done {
     for provider in providers {
         let status = match &provider.failure {
             Some(reason) => format!("failing: {reason}"),
-            None if provider.capped => "daily cap reached".to_owned(),
+            None if provider.capped => {
+                "daily cap reached; the rest is kept for urgent messages".to_owned()
+            }
             None => "no errors".to_owned(),
         };
         rows.add_row([

@@ -165,6 +165,8 @@ fn email_status(status: MessageStatus) -> OutboxStatus {
             OutboxStatus::Waiting
         }
         MessageStatus::Deferred => OutboxStatus::Deferred,
-        MessageStatus::Rejected | MessageStatus::Unconfirmed => OutboxStatus::Failed,
+        MessageStatus::Rejected | MessageStatus::Unconfirmed | MessageStatus::Voided => {
+            OutboxStatus::Failed
+        }
     }
 }

@@ -18,6 +18,7 @@ use watchword_core::user::{User, UserEntry};
 use watchword_import::{ATTRIBUTE_PREFIX, Reading, RowError, read_rows};
 
 use super::confirmation::{Confirmations, file_digest};
+use super::holdings::Holdings;
 use super::rehearsal::Rehearsal;
 use super::step::{Step, UserStep, left};
 use super::store::{Item, SharedJob, Work};
@@ -232,6 +233,7 @@ impl Jobs {
         }
         item.row.reason = ignored_cells(&preview.rehearsal.worker, state, user.1, &row, has_state)?;
         item.user = Some(id);
+        item.row.losses = Holdings::of(state, id).lost_in(&preview.rehearsal.state());
         if skipped.is_empty() {
             return Ok(vec![item]);
         }

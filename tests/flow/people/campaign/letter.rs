@@ -83,6 +83,10 @@ fn a_first_letter_keeps_the_emailed_link_and_a_replacement_says_what_ends() {
         assert_says(&tab, "revokes its code, and the link in earlier emails");
         assert_eq!(letters(&at, &["jo"]).await.revoked, ["jo"]);
         assert!(!is_valid(&at, &code).await);
+
+        at.edit_user("jo", |it| it.mail = text("joanna@example.org")).await.done();
+        at.wait(Duration::from_secs(2)).await;
+        assert_eq!(show(&at, "sales").await.with_letter, 0, "its code has ended with the address");
     });
 }
 

@@ -207,15 +207,16 @@ fn token_and_mobile_classes_are_answered_after_a_passcode() {
 }
 
 #[test]
-fn english_page_asks_a_german_user_in_english() {
+fn page_and_prompt_follow_the_language_of_the_user() {
     flow(async |at| {
         set_up(&at, |_| {}).await;
         at.edit_user("jo", |it| it.language = text("de")).await.done();
         let mut tab = at.web_tab();
         tab.open(&link(&request("", ""))).await;
         tab.type_password("jo", PASSWORD).await;
+        tab.assert_says("Anmeldung als jo");
         tab.assert_says(
-            &watchword_base::language::Translation::or_english("en").say("Enter your passcode:"),
+            &watchword_base::language::Translation::or_english("de").say("Enter your passcode:"),
         );
     });
 }

@@ -155,6 +155,7 @@ pub(super) fn carry_out(
     if is_dry_run || count + preview.to_confirm == 0 {
         cancel()?;
         format.print(&preview, rows)?;
+        print_omitted(&preview);
         print_note(&format!("{summary}; no changes were made"));
         return check_skipped(refused);
     }
@@ -171,6 +172,7 @@ pub(super) fn carry_out(
     let body = JobStart { update: preview.action.is_none() };
     let job = wait(node, node.call(StartJob { id: id.clone(), body })?)?;
     format.print(&job, rows)?;
+    print_omitted(&job);
     job.warnings().iter().for_each(|warning| print_note(warning));
     let undo = if job.can_undo {
         format!("; to undo it, run: watchword user job undo {id}")
@@ -233,6 +235,16 @@ fn wait(node: &Connection, job: JobView) -> Result<JobView, Failure> {
         }
         #[expect(clippy::disallowed_methods, reason = "no operation waits for a job")]
         std::thread::sleep(POLL_INTERVAL);
+    }
+}
+
+fn print_omitted(job: &JobView) {
+    let total: u64 = JobOutcome::ALL.into_iter().map(|outcome| job.counts.of(outcome)).sum();
+    if total > job.rows.len() as u64 {
+        print_note(&format!(
+            "{} of {total} rows are shown, those with problems first",
+            job.rows.len()
+        ));
     }
 }
 

@@ -137,7 +137,7 @@ fn state(user: &UserView) -> Option<(String, &'static str)> {
                 }
                 None => "Not enrolled. The invitation email has not been sent.".to_owned(),
             },
-            "Check the user's email address. The Outbox page shows whether it is tried again.",
+            "The Outbox page shows whether and when it is tried again.",
         ),
         UserState::Enabled if user.invited_until.is_some() => {
             ("Not enrolled.".to_owned(), "Ask the user to open the invitation link on their phone.")

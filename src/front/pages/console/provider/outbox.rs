@@ -98,7 +98,8 @@ fn message_row(message: &OutboxMessage) -> Vec<Cell> {
 fn provider_row(provider: &OutboxProvider) -> Vec<Cell> {
     let status = match &provider.failure {
         Some(reason) => Cell::pill(Tone::Bad, "failing").note(reason),
-        None if provider.capped => Cell::pill(Tone::Warn, "daily cap reached"),
+        None if provider.capped => Cell::pill(Tone::Warn, "daily cap reached")
+            .note("The rest is kept for urgent messages."),
         None => Cell::pill(Tone::Plain, "no errors"),
     };
     vec![
