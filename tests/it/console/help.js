@@ -53,7 +53,7 @@ module.exports = {
     await signIn(me, 'desk', PASSWORD, passcode(keyOf('desk'), 0));
     await me.see('Not enrolled: 3 users');
     await me.look('people-without-a-method');
-    assert.deepEqual(await me.read('nav a'), ['Overview', 'Users', 'Groups', 'Campaigns', 'Hardware tokens', 'Sign-in log', 'Reports', 'Alerts', 'Help']);
+    assert.deepEqual(await me.read('nav a'), ['Overview', 'Users', 'Groups', 'Campaigns', 'Hardware tokens', 'Sign-in log', 'Reports', 'Alerts', 'Outbox', 'Help']);
   },
 
   async 'why can this person not sign in?'(scene) {

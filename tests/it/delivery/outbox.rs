@@ -110,6 +110,11 @@ fn address_of(number: usize) -> String {
     }
 }
 
+fn date_in_a_month() -> String {
+    let output = Command::new("date").args(["--date", "30 days", "+%F"]).output().expect("a date");
+    String::from_utf8_lossy(&output.stdout).trim().to_owned()
+}
+
 fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
     let begun = Instant::now();
     while !holds() {
@@ -138,7 +143,12 @@ fn postfix_serves_or_refuses_each_user_across_a_killed_leader() {
         "mfa@example.org",
     ];
     survivor.cli(&[&["provider", "add", "smtp", "mail"][..], &server].concat()).done();
-    survivor.cli(&["user", "bulk", "invite", "--all", "--yes"]).done();
+    // Users whose password the portal cannot check get no email. Nobody signs in here.
+    let directory = ["--server", "ldaps://127.0.0.1:1", "--template", "{user}@example.org"];
+    survivor.cli(&[&["directory", "add", "ldap", "corp"][..], &directory].concat()).done();
+    survivor.cli(&["application", "edit", "portal", "--first-factor", "corp"]).done();
+    let goal = ["--goal", "enrol", "--deadline", &date_in_a_month()];
+    survivor.cli(&[&["campaign", "add", "All", "--all-users"][..], &goal].concat()).done();
 
     wait_until("a third is sent", || postfix.copies().len() > USERS / 3);
     drop(leader.kill());
