@@ -37,7 +37,8 @@ impl Admin {
                 (&provider.1.fields.name, self.reach.deliveries.failure_of(&provider)?);
             let text = format!(
                 "Provider \"{name}\" failed to deliver the last message from node {node}: {why}. \
-                 This alert clears when the provider accepts a message from that node."
+                 This alert clears when the provider accepts a message from that node. The outbox \
+                 lists the messages that wait or have failed."
             );
             let age = self.reach.deliveries.idle_time_of(provider.0)?;
             Some(with_last_seen(AlertCode::DeliveryFailed.about(name, text), age))

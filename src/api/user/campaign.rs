@@ -195,8 +195,7 @@ pub struct CampaignView {
     /// How many emails it has sent.
     pub emails_sent: u64,
     /// What one email to each user who gets them takes. Only a caller who may see all users gets it.
-    #[serde(default)]
-    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sending: Option<SendingForecast>,
     /// What may keep it from working.
     pub warnings: Vec<String>,
@@ -251,17 +250,14 @@ pub struct UserCampaign {
     /// Whether the mail server rejected the latest email.
     pub email_rejected: bool,
     /// How far the latest email is, unless it was accepted: `waiting`, `deferred` or `failed`.
-    #[serde(default)]
-    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub email_status: Option<OutboxStatus>,
     /// Why it has not been accepted, in the provider's words.
-    #[serde(default)]
-    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub email_reason: Option<String>,
     /// What a letter by name would have: `same-code`, `guest-code`, `replaces-letter` or `replaces-invitation`.
     /// Absent: the user can get none.
-    #[serde(default)]
-    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub letter: Option<LetterEffect>,
     /// When the user's letter was printed, if that still works.
     pub printed: Option<String>,

@@ -218,8 +218,7 @@ pub struct JobView {
     #[schemars(skip_serializing_if = "crate::common::is_zero")]
     pub losses: JobLosses,
     /// The messages that its preview has counted. Absent if it sends none.
-    #[serde(default)]
-    #[schemars(skip_serializing_if = "crate::common::is_zero")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sending: Option<SendingForecast>,
     /// Some of its rows: those with a problem first, then those that change a user.
     pub rows: Vec<JobRow>,

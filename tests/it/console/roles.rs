@@ -92,8 +92,13 @@ fn the_table_shows_who_may_open_which_page() {
         let cells = desks.each_ref().map(|desk| match desk.open(&path).status {
             403 => " |",
             200 | 409 | 422 => " yes |",
-            // Its button needs no field, and leads back to the user.
-            303 if page.ends_with("/revoke-pass") || page.ends_with("/disconnect") => " yes |",
+            // Its button needs no field, and leads back to its page.
+            303 if ["/revoke-pass", "/disconnect", "/retry"]
+                .iter()
+                .any(|it| page.ends_with(it)) =>
+            {
+                " yes |"
+            }
             status => panic!("{page}: {status}"),
         });
         rows.push(format!("| `{page}` | {permission} |{}", cells.concat()));

@@ -414,7 +414,9 @@ fn invite(args: &InviteArgs) -> Done {
     match invitation.unsent {
         None => Ok(()),
         Some(reason) if invitation.queued => Err(Failure::new(format!(
-            "the invitation email has not been sent yet, and stays queued (see: watchword outbox): {reason}"
+            "the invitation email is still queued (see `watchword outbox`, or give the activation code to {} \
+             manually): {reason}",
+            args.user
         ))),
         Some(reason) => Err(Failure::new(format!(
             "cannot send the invitation email (give the activation code to {} manually): {reason}",
