@@ -302,6 +302,9 @@ pub struct UserView {
     /// Why the email with that code has not gone out, if it has not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub invitation_unsent: Option<String>,
+    /// Whether the next invitation makes a new code for a guest, and so needs `users.edit`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub invitation_needs_edit: bool,
     /// Whether the caller may change nothing, because the user is an administrator. Lists leave this out.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub protected: bool,

@@ -115,6 +115,10 @@ fn date_in_a_month() -> String {
     String::from_utf8_lossy(&output.stdout).trim().to_owned()
 }
 
+#[expect(
+    clippy::disallowed_methods,
+    reason = "neither the outbox nor the log of Postfix has an event"
+)]
 fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
     let begun = Instant::now();
     while !holds() {

@@ -28,7 +28,7 @@ fn a_name_with_other_blanks_needs_the_second_factor_too() {
     node.import(&format!("username,password\nal,{PASSWORD}\n"));
     let mut wifi = Nas::at("127.0.0.3", node.radius, SECRET);
     assert_eq!(wifi.login("al", PASSWORD), Code::AccessReject);
-    assert_eq!(node.last_reason(), "user has no password");
+    assert_eq!(node.last_reason(), "user is not in the application's directories");
 }
 
 #[test]

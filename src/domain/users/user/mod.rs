@@ -489,6 +489,8 @@ pub(crate) fn view(state: &State, id: UserId, user: &User) -> UserView {
         bypass_detail: user.bypass_at(now).map(|by| format!("{}, by {}", by.reason, by.by)),
         invited_until: state.activations().of_user(id, now).map(|code| rfc3339(code.expires)),
         invitation_unsent: invitation::EmailProgress::of(state, id).unsent,
+        invitation_needs_edit: state.awaits_password(id)
+            && state.invitation_seed(id, now).is_none(),
         next_reminder: state.next_reminder(id, now).map(|due| rfc3339(due.max(now))),
         password_failures: user.password_lockout.failures(now, settings.password_limits()),
         passcode_failures: user.passcode_lockout.failures(now, settings.passcode_limits()),

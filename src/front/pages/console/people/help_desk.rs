@@ -61,12 +61,13 @@ pub(crate) fn actions(
         return HelpActions::default();
     }
     let user = &person.user;
+    let may_invite = !user.expired && (!user.invitation_needs_edit || cx.may::<EditUser>());
     let invite = || person.button("Send invitation", "invite");
     let lift = |label| person.button(label, "unlock").field("state", state_of(user));
     let recover = || person.link("Recover access", "recover");
     let replace = || person.link("Replace phone", "replace");
     let usual = [
-        invite().when(!is_enrolled(user) && !user.expired),
+        invite().when(!is_enrolled(user) && may_invite),
         person
             .button("Invite as guest", "invite-guest")
             .when(may_invite_guest(cx, user) && !user.expired),
@@ -85,8 +86,8 @@ pub(crate) fn actions(
                 .link("Grant one-time bypass", "bypass")
                 .when(user.state == UserState::Enabled),
         },
-        invite().when(is_enrolled(user) && !user.expired),
-        person.link("Create custom invitation", "invite").when(!user.expired),
+        invite().when(is_enrolled(user) && may_invite),
+        person.link("Create custom invitation", "invite").when(may_invite),
         person.button("Revoke invitation", "end-invitation").when(is_invited(user)),
         person.link("Block", "block").dangerous().when(user.state != UserState::Blocked),
     ];
