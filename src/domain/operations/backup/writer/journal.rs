@@ -140,7 +140,14 @@ impl Journal<'_> {
             }
             Some(_) | None => self.open(&target).await?,
         };
-        self.write_batch(&mut file, target.mark).await?;
+        if let Err(error) = self.write_batch(&mut file, target.mark).await {
+            if self.can_continue(file.last, &target) {
+                return Err(error);
+            }
+            // A snapshot from the leader has just replaced the log. The next file asks for a new base.
+            self.close();
+            return Ok(());
+        }
         self.note_progress(&file);
         self.file = Some(file);
         // The last batch has the entry that has stopped the backups.
