@@ -29,7 +29,7 @@ use crate::user::import_row::is_about_row;
 use crate::user::profile_edit::ProfileEdit;
 use crate::{Jobs, Search};
 
-/// How long the request waits for the preview. A longer one goes on in the background.
+/// How long the request waits for the preview. A longer one continues in the background.
 const PREVIEW_WAIT: Duration = Duration::from_secs(20);
 
 /// What an action does to each user.

@@ -81,7 +81,9 @@ impl Handler<api::PrepareImport> for Jobs {
             (job.total, job.notes) = (lines.len(), notes);
             job.file = Some(digest);
         }
-        let (jobs, caller, shared) = (self.clone(), caller.clone(), job.clone());
+        let jobs = self.clone();
+        let caller = caller.clone();
+        let shared = job.clone();
         self.in_background(&job, JobState::Cancelled, async move {
             let preview = Preview {
                 confirmations: Confirmations::new(&state, digest, &columns),
@@ -278,7 +280,8 @@ async fn preview_addition(
     let id = state.namesake(name).ok_or(AdminError::UnexpectedResult)?;
     preview.lines.insert(id, line);
     preview.new_names.insert(name.bare().clone());
-    let (shown, fields) = (state.own_name(id).to_string(), new_fields(&row));
+    let shown = state.own_name(id).to_string();
+    let fields = new_fields(&row);
     let mut item = Item::new(shown, JobOutcome::Added, vec![Step::Add { row, is_shared }]);
     item.row.fields = fields;
     Ok(item)

@@ -62,7 +62,7 @@ impl Handler<api::InviteUser> for Users {
                 "cannot send the invitation email: {missing}"
             )));
         }
-        // Whoever sees a guest's code can sign in as the guest. A help desk only has it emailed again.
+        // Anyone who sees a guest's code can sign in as the guest. A help desk only has it emailed again.
         let may_see_code = !chooses_password
             || state
                 .check_permission(&caller.context.actor, Permission::EditUsers, Some(user))

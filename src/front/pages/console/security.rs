@@ -135,7 +135,8 @@ fn exceptions(cx: &ConsoleRequest, report: &SecurityReport) -> Card {
     };
     let rows = shown.iter().take(ROWS_MAX).map(|it| exception_row(cx, it));
     let table = Table::new(&columns, rows).otherwise(otherwise);
-    let (all, is_cut) = (shown.len(), shown.len() > ROWS_MAX);
+    let all = shown.len();
+    let is_cut = all > ROWS_MAX;
     let more = format!("Showing the first {ROWS_MAX} rows. Export the check to see all {all}.");
     let ended = report.ended_exception_uses.filter(|uses| *uses > 0).map(|uses| {
         let sign_ins = counted(uses, "other sign-in", "other sign-ins");

@@ -48,7 +48,8 @@ fn notices(cx: &ConsoleRequest, group: &GroupView) -> Vec<Text> {
     let offer = |notice: Text, label: &'static str, to: String, is_offered: bool| {
         if is_offered { notice.link(label, to) } else { notice }
     };
-    let (mut notices, may_link) = (Vec::new(), cx.may_for_all::<LinkGroup>());
+    let mut notices = Vec::new();
+    let may_link = cx.may_for_all::<LinkGroup>();
     if let Some(origin) = group.origin.as_ref().filter(|origin| origin.missing) {
         let notice = Text::notice(
             Tone::Bad,
