@@ -154,6 +154,9 @@ pub struct State {
     pub(crate) redemptions: Redemptions,
     /// For each user whose accepted logins were revoked: the number of the next attempt at that time.
     pub(crate) revoked_before: OrdMap<UserId, u64>,
+    /// For each user whose tickets were revoked: see [`Self::ticket_generation`].
+    pub(crate) ticket_generations: OrdMap<UserId, u64>,
+    pub(crate) last_ticket_generation: u64,
     pub(crate) capabilities: CapabilityTable,
     pub(crate) requests: Requests,
     pub(crate) receipts: Receipts,

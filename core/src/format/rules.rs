@@ -261,6 +261,10 @@ rules! {
         extends_first_enrolment,
         /// A sign-in to a web application that the portal would have accepted opens the portal.
         continues_in_portal,
+        /// What ends a user's sessions also ends the tickets that stand for the password.
+        revokes_tickets,
+        /// A group can be removed on condition that it has no members.
+        removes_empty_groups,
         /// A web application can have a launch URL.
         has_launch_urls,
 

@@ -170,6 +170,7 @@ parts! { |state, side|
     6.. in state.outbox => messages where [times: Outbox::correct_time, text];
     6.. in state.outbox => providers where [times: Outbox::correct_time, text];
     6.. in state.outbox => retried where [times: Outbox::correct_time], queued_count, address_changes;
+    6.. => ticket_generations, last_ticket_generation;
     6.. => guests, former_client_names where [text];
 
     // The fields that no row above stores as a whole.

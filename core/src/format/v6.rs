@@ -28,7 +28,7 @@ use crate::command::{
     CloseGap, ConfirmRecoveryKey, NoteBackup, NoteJournal, ScheduleBackups, StartBackups,
 };
 use crate::command::{InviteApp, LoginClaim, QueueFraudReport, RetryMessages, TrackMessages};
-use crate::command::{NoteExposure, Reinstate};
+use crate::command::{NoteExposure, Reinstate, RemoveGroup};
 use crate::data_key::Secret;
 use crate::fingerprint::{FormerToken, SecretFingerprint};
 use crate::format::layout::{additions, layouts};
@@ -167,11 +167,16 @@ additions! { V6:
         requests: Option<InvitationRequests> where [times: State::correct_time],
         seed: Option<[u8; 16]>,
         nominal_expiry: Option<Timestamp> where [times: State::correct_time],
+        repeats: u32,
     }
 
     struct InviteApp {
         seed: Option<[u8; 16]>,
         email: Option<Priority>,
+    }
+
+    struct RemoveGroup {
+        only_if_empty: bool,
     }
 
     struct ProviderFields {

@@ -55,6 +55,7 @@ fn on_user(
         user_field::BYPASS => by == Acceptance::Bypass,
         user_field::PASS => by == Acceptance::AccessPass,
         user_field::INVITATION => by == Acceptance::Invited,
+        user_field::RESENDS => is_added && by == Acceptance::Invited,
         user_field::EXEMPTIONS => is_added && by == Acceptance::Exempt(Exemption::User),
         _ => false,
     };

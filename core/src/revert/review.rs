@@ -306,7 +306,8 @@ impl Review {
 
     /// Changing a password or PIN in a sign-in takes the old one, and enrolling an app takes the invitation.
     fn consumed_secret(&self, event: &Event, trace: &Trace) -> Option<u64> {
-        const SECRETS: [&str; 3] = [user_field::PASSWORD, user_field::PIN, user_field::INVITATION];
+        const SECRETS: [&str; 4] =
+            [user_field::PASSWORD, user_field::PIN, user_field::INVITATION, user_field::RESENDS];
         if !matches!(event.actor, Actor::User(_)) {
             return None;
         }

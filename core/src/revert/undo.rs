@@ -110,7 +110,7 @@ impl State {
                 if self.group(group).is_some_and(|it| self.members_of(&it.name).next().is_some()) {
                     undo.steps.push(NextStep::Compare);
                 } else {
-                    undo.push(RemoveGroup { group });
+                    undo.push(RemoveGroup::if_empty(self, group));
                 }
             }
             RecordKey::Role(ref name) => undo.push(RemoveRole { name: name.clone() }),

@@ -191,6 +191,8 @@ fn combined(earlier: State, last: State) -> State {
         leases: last.leases,
         redemptions: last.redemptions,
         revoked_before: last.revoked_before,
+        ticket_generations: last.ticket_generations,
+        last_ticket_generation: last.last_ticket_generation,
         requests: last.requests,
         attempts: last.attempts,
         requirements: last.requirements,

@@ -51,6 +51,8 @@ pub struct Activation {
     pub seed: Option<CodeSeed>,
     /// When it would have expired, had its email not waited or been repeated. A review knows it by this time.
     pub nominal_expiry: Option<Timestamp>,
+    /// How often an administrator has issued it again. A review knows each of these changes by the count.
+    pub repeats: u32,
 }
 
 impl Activation {
@@ -68,6 +70,7 @@ impl Activation {
             requests: None,
             seed: None,
             nominal_expiry: None,
+            repeats: 0,
         }
     }
 

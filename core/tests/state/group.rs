@@ -150,14 +150,17 @@ fn a_rename_reaches_everything_that_names_the_group() {
 fn a_group_is_removed_only_when_nothing_refers_to_it() {
     let mut replica = with_every_use();
     for (name, by) in [("old-name", "application \"vpn\""), ("desk", "its role \"auditor\"")] {
-        let remove = RemoveGroup { group: replica.group_id(name) };
+        let remove = RemoveGroup { group: replica.group_id(name), only_if_empty: false };
         refuses(
             &mut replica,
             remove.into(),
             Refusal::GroupInUse { name: name.into(), by: by.into() },
         );
     }
-    replica.change(&root(), RemoveGroup { group: replica.group_id("p") });
+    let unless_joined = RemoveGroup::if_empty(&replica.state, replica.group_id("p"));
+    let refusal = Refusal::GroupInUse { name: "p".into(), by: "its members".into() };
+    refuses(&mut replica, unless_joined.into(), refusal);
+    replica.change(&root(), RemoveGroup { group: replica.group_id("p"), only_if_empty: false });
     let alice = replica.state.user(user_id(1)).expect("alice");
     assert_eq!(alice.profile.groups, names(&["a", "old-name"]));
 }

@@ -1,7 +1,7 @@
 //! The ticket with which a browser is asked for a second factor again, without the password.
 //!
 //! It is sealed, so any node reads it, and issuing it needs no entry of the log. It ends with its time,
-//! with the password, and with the sign-in. It never replaces a second factor.
+//! with the sign-in, and with the user's sessions. It never replaces a second factor.
 
 use std::sync::Arc;
 
@@ -14,6 +14,7 @@ use watchword_core::id::{ChallengeId, ClusterId, RequestId, UserId};
 use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::login::attempt::Asker;
 use watchword_core::login::challenge::ChallengeRef;
+use watchword_core::state::State;
 use watchword_keys::{KeyError, Keyring, Owner};
 
 use crate::logins::NodeParts;
@@ -30,9 +31,24 @@ pub struct Ticket {
     pub(crate) first: FirstProof,
     /// Names the sign-in, and says when it is over.
     pub(crate) life: ChallengeRef,
+    /// See [`State::ticket_generation`]. It is 0 during an upgrade, and sealed only if it is more.
+    #[serde(skip)]
+    pub(crate) generation: u64,
 }
 
 impl Ticket {
+    /// The ticket of a sign-in whose `first` factor no page has asked for.
+    pub(crate) fn new(state: &State, user: UserId, first: FirstProof, id: [u8; 16]) -> Self {
+        let expires = clock::now().plus_ms(state.settings().sign_in_seconds() * 1000);
+        Self {
+            cluster: state.decider_id(),
+            user,
+            first,
+            life: ChallengeRef { id: ChallengeId(id), expires },
+            generation: state.ticket_generation(user),
+        }
+    }
+
     /// The same for all steps of one sign-in, and for all copies of its forms.
     pub fn id(&self) -> ChallengeId {
         self.life.id
@@ -60,12 +76,20 @@ impl Tickets {
         Self { decider: decider.clone(), keys: node.keys.clone() }
     }
 
-    /// The ticket in `text`, if this cluster has issued it for `asker`. Its time may be over.
+    /// The ticket in `text`, if this cluster has issued it for `asker`, and not revoked it. Its time may be over.
     pub fn open_ticket(&self, asker: Asker, text: &str) -> Option<Ticket> {
         let sealed = BASE64URL_NOPAD.decode(text.as_bytes()).ok()?;
         let clear = self.keys.open_bytes(owner(asker), &sealed).ok()?;
-        let ticket = codec::decode::<Ticket, TICKET_BYTES_MAX>(&clear).ok()?;
-        (ticket.cluster == self.decider.look(|state| state.decider_id())).then_some(ticket)
+        let ticket = match codec::decode::<(Ticket, u64), TICKET_BYTES_MAX>(&clear) {
+            Ok((ticket, generation)) => Ticket { generation, ..ticket },
+            Err(_) => codec::decode::<Ticket, TICKET_BYTES_MAX>(&clear).ok()?,
+        };
+        // A node that is behind may see a generation that it does not know yet.
+        let is_valid = self.decider.look(|state| {
+            ticket.cluster == state.decider_id()
+                && ticket.generation >= state.ticket_generation(ticket.user)
+        });
+        is_valid.then_some(ticket)
     }
 
     /// The ticket as a browser keeps it.
@@ -73,26 +97,21 @@ impl Tickets {
     /// # Errors
     /// When it cannot be sealed.
     pub fn seal_ticket(&self, asker: Asker, ticket: &Ticket) -> Result<String, Error> {
-        let clear = codec::encode(ticket).map_err(|_| Error::Challenge(KeyError::Seal))?;
+        let clear = match ticket.generation {
+            0 => codec::encode(ticket),
+            generation => codec::encode(&(ticket, generation)),
+        };
+        let clear = clear.map_err(|_| Error::Challenge(KeyError::Seal))?;
         let sealed = self.keys.seal(owner(asker), &clear).map_err(Error::Challenge)?;
         Ok(BASE64URL_NOPAD.encode(sealed.as_bytes()))
     }
 
     /// The ticket for one request of somebody who is signed in, and shows a second factor again.
     pub fn ticket_of_session(&self, user: UserId, request: RequestId) -> Ticket {
-        let cluster = self.decider.look(|state| state.decider_id());
-        let expires = clock::now().plus_ms(CHALLENGE_MS_MAX);
-        let life = ChallengeRef { id: ChallengeId(request.0), expires };
-        Ticket { cluster, user, first: FirstProof::Signed, life }
-    }
-
-    /// The ticket of a sign-in whose `first` factor no page has asked for.
-    pub(crate) fn ticket_for(&self, user: UserId, first: FirstProof, id: [u8; 16]) -> Ticket {
-        let (cluster, seconds) =
-            self.decider.look(|state| (state.decider_id(), state.settings().sign_in_seconds()));
-        let life =
-            ChallengeRef { id: ChallengeId(id), expires: clock::now().plus_ms(seconds * 1000) };
-        Ticket { cluster, user, first, life }
+        let mut ticket =
+            self.decider.look(|state| Ticket::new(state, user, FirstProof::Signed, request.0));
+        ticket.life.expires = clock::now().plus_ms(CHALLENGE_MS_MAX);
+        ticket
     }
 
     /// Ends the ticket of a sign-in that was accepted. Until an upgrade is finished, only its time does

@@ -153,7 +153,8 @@ impl WebTokens {
         key: &str,
     ) -> Result<String, Error> {
         let id = self.keys.short_digest("step-up", &[&client.0, &user.0, key.as_bytes()]);
-        let ticket: Ticket = self.tickets.ticket_for(user, first, id.map_err(Error::Web)?);
+        let id = id.map_err(Error::Web)?;
+        let ticket = self.decider.look(|state| Ticket::new(state, user, first, id));
         self.tickets.seal_ticket(Asker::Client(client), &ticket)
     }
 

@@ -7,8 +7,8 @@ use watchword_core::command::FirstProof;
 use watchword_core::login::attempt::Asker;
 use watchword_core::state::State;
 
-use crate::Error;
 use crate::web::WebTokens;
+use crate::{Error, Ticket};
 
 impl WebTokens {
     /// The sealed ticket that stands for the password of `session` in the portal. `None`: the portal must
@@ -17,11 +17,13 @@ impl WebTokens {
     /// # Errors
     /// When it cannot be sealed.
     pub fn portal_ticket(&self, session: &Access) -> Result<Option<String>, Error> {
-        let first = self.decider.look(|state| password_of(state, session));
-        let Some((user, first)) = session.person().zip(first) else { return Ok(None) };
         let id = self.keys.short_digest("ticket of a session", &[&session.digest]);
-        let ticket = self.tickets.ticket_for(user, first, id.map_err(Error::Web)?);
-        self.tickets.seal_ticket(Asker::Client(PORTAL), &ticket).map(Some)
+        let id = id.map_err(Error::Web)?;
+        let ticket = self.decider.look(|state| {
+            let first = password_of(state, session)?;
+            Some(Ticket::new(state, session.person()?, first, id))
+        });
+        ticket.map(|ticket| self.tickets.seal_ticket(Asker::Client(PORTAL), &ticket)).transpose()
     }
 }
 
@@ -29,6 +31,9 @@ impl WebTokens {
 /// the session, so the present revision is the one that was shown.
 fn password_of(state: &State, session: &Access) -> Option<FirstProof> {
     let shown = state.password_for_portal(session, clock::now()).filter(|it| !it.is_passkey)?;
+    if state.is_revoked(session.person()?, shown.attempt) {
+        return None;
+    }
     if state.attempts().get(shown.attempt)?.has_local_password {
         let revision = state.user(session.person()?)?.password.as_ref()?.revision;
         return Some(FirstProof::Password { revision });

@@ -19,6 +19,8 @@ enum TemporaryGrant {
     Approval,
     /// It can still be redeemed, repeated or open a session, or keeps an LDAP connection bound.
     AcceptedLogin,
+    /// It stands for the password while a browser is asked for the second factor.
+    PasswordTicket,
     MethodOnTrial,
     Invitation,
     /// Or a temporary access pass.
@@ -47,7 +49,7 @@ const V3: Ends = |rules| rules.revokes_early;
 const V4: Ends = |rules| rules.revokes_all_grants;
 
 impl TemporaryGrant {
-    const ALL: [Self; 10] = [
+    const ALL: [Self; 11] = [
         Self::Session,
         Self::WebSession,
         Self::RememberedBrowser,
@@ -55,6 +57,7 @@ impl TemporaryGrant {
         Self::Burst,
         Self::Approval,
         Self::AcceptedLogin,
+        Self::PasswordTicket,
         Self::MethodOnTrial,
         Self::Invitation,
         Self::Bypass,
@@ -72,6 +75,7 @@ impl TemporaryGrant {
             Self::Burst =>             [V3, V4,  V3, V4,  NO,  NO],
             Self::Approval =>          [V3, V4,  V4, V4,  NO,  NO],
             Self::AcceptedLogin =>     [V4, V4,  V4, V4,  V4,  NO],
+            Self::PasswordTicket =>    [YES, YES, YES, YES, NO, NO],
             Self::MethodOnTrial =>     [V3, V4,  V4, V4,  NO,  NO],
             Self::Invitation =>        [V3, V4,  V4, NO,  NO,  V4],
             Self::Bypass =>            [V3, V4,  V4, NO,  NO,  NO],
@@ -115,6 +119,7 @@ impl State {
                 TemporaryGrant::AcceptedLogin => {
                     self.revoked_before.insert(user, self.attempts.next());
                 }
+                TemporaryGrant::PasswordTicket => self.revoke_tickets(user),
                 TemporaryGrant::MethodOnTrial => self.enrolments.end_all_of(user),
                 TemporaryGrant::Invitation => self.activations.withdraw(user),
                 TemporaryGrant::Bypass => {
@@ -132,6 +137,19 @@ impl State {
             AccountEvent::FraudReported
             | AccountEvent::PasswordChanged
             | AccountEvent::MailChanged => {}
+        }
+    }
+
+    /// A ticket that stands for the password of `user` counts only while this has not risen since its issue.
+    pub fn ticket_generation(&self, user: UserId) -> u64 {
+        self.ticket_generations.get(&user).copied().unwrap_or(0)
+    }
+
+    /// A generation is unique in the cluster, so a deleted and restored user never gets an earlier one.
+    pub(crate) fn revoke_tickets(&mut self, user: UserId) {
+        if self.rules().revokes_tickets {
+            self.last_ticket_generation += 1;
+            self.ticket_generations.insert(user, self.last_ticket_generation);
         }
     }
 

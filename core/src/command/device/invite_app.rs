@@ -68,7 +68,7 @@ impl Apply for InviteApp {
         let repeated = open.filter(|it| it.digest == digest && seed.is_some());
         let may_edit =
             at.issuer.is_some_and(|it| state.permits(it, Permission::EditUsers, Some(user)));
-        // Whoever cannot make a guest's code cannot prolong one.
+        // Extending a guest's code takes the same permission as creating one.
         let keeps_expiry = repeated.is_some_and(|it| it.chooses_password) && !may_edit;
         let email = email.map(|priority| if keeps_expiry { Priority::Requested } else { priority });
         let mut invitation = match repeated {
@@ -88,6 +88,9 @@ impl Apply for InviteApp {
                 ..Activation::new(digest, user, expires)
             },
         };
+        if repeated.is_some() {
+            invitation.repeats = invitation.repeats.saturating_add(1);
+        }
         if email == Some(Priority::Bulk) {
             let latest = state.capped_expiry(invitation.issuer, expires.plus_ms(QUEUE_MS));
             invitation.nominal_expiry.get_or_insert(expires);

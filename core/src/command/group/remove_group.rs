@@ -14,17 +14,27 @@ use crate::state::State;
 pub struct RemoveGroup {
     /// The group.
     pub group: GroupId,
+    /// Whether a group with members stays.
+    pub only_if_empty: bool,
 }
 
 impl RemoveGroup {
     /// The permission that it needs. A group of a source also needs that to change sources.
     pub const PERMISSION: Permission = Permission::EditUsers;
+
+    /// Removes `group` unless it has members, also if one joins before the entry is applied.
+    pub fn if_empty(state: &State, group: GroupId) -> Self {
+        Self { group, only_if_empty: state.rules().removes_empty_groups }
+    }
 }
 
 impl Apply for RemoveGroup {
     fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
         let group = state.group(self.group).ok_or(Refusal::GroupUnknown)?;
         check_unused(state, group)?;
+        if self.only_if_empty && state.members_of(&group.name).next().is_some() {
+            return Err(Refusal::GroupInUse { name: group.name.clone(), by: "its members".into() });
+        }
         if let Some((source, _)) = state.scim_feeders(self.group).next() {
             return Err(state.group_in_use(group, &GroupUse::Source(source)));
         }

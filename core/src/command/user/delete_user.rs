@@ -70,6 +70,7 @@ pub(crate) fn delete_account(state: &mut State, at: Moment, id: UserId) {
     state.enrolments.end_all_of(id);
     state.revoke(id, AccountEvent::ShutOut);
     state.revoked_before.remove(&id);
+    state.ticket_generations.remove(&id);
     state.guesses.remove(&id);
     state.denied_inputs.remove(&id);
     state.habits.remove(&id);

@@ -59,6 +59,7 @@ impl Apply for RestoreUser {
         let next_attempt = state.attempts.next();
         user.pin.iter_mut().for_each(|pin| pin.renewable_from = next_attempt);
         state.revoked_before.insert(id, next_attempt);
+        state.revoke_tickets(id);
         state.users.insert(id, Arc::new(user));
         state.insert_name(name, id);
         for alias in entry.user.aliases() {

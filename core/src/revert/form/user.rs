@@ -18,10 +18,14 @@ use crate::revert::slots::Slots;
 use crate::revert::undo::{REASON, Undo};
 use crate::state::State;
 use crate::time::Timestamp;
+use crate::user::activation::Activation;
 use crate::user::name::UserName;
 use crate::user::name_index::FullName;
 use crate::user::{Block, Method, Profile, User};
 use crate::web::EntraAccount;
+
+/// The form has so many of the latest resends of an invitation.
+const RESENDS_MAX: u32 = 64;
 
 /// The fields that a review looks at.
 pub(in crate::revert) mod field {
@@ -36,9 +40,10 @@ pub(in crate::revert) mod field {
     pub(in crate::revert) const BYPASS: &str = "bypass";
     pub(in crate::revert) const PASS: &str = "access_pass";
     pub(in crate::revert) const INVITATION: &str = "invitation";
+    pub(in crate::revert) const RESENDS: &str = "invitation_resends";
     pub(in crate::revert) const HOLD: &str = "hold";
     /// No revert grants these again.
-    pub(in crate::revert) const TEMPORARY: [&str; 3] = [BYPASS, PASS, INVITATION];
+    pub(in crate::revert) const TEMPORARY: [&str; 4] = [BYPASS, PASS, INVITATION, RESENDS];
 }
 
 /// Of a password, PIN, bypass, pass or invitation it has only what tells one from the next.
@@ -62,6 +67,8 @@ pub(in crate::revert) struct UserForm {
     bypass: Option<u64>,
     pass: Option<Timestamp>,
     invitation: Option<Timestamp>,
+    /// One item for each time that the invitation was issued again, so that a later one hides no earlier one.
+    resends: Arc<[(Timestamp, u32)]>,
     hold: Option<Arc<str>>,
 }
 
@@ -92,6 +99,7 @@ impl UserForm {
         let now = state.time;
         let groups = groups_by_id(state, &profile.groups);
         let exemptions = state.exemptions_of(id).filter(|(_, exemption)| exemption.lasts(now));
+        let invitation = state.activations.of_user(id, now);
         Some(Self {
             id,
             name: name.clone(),
@@ -110,10 +118,8 @@ impl UserForm {
             browsers: state.browsers.of(id).map(|browser| browser.id).collect(),
             bypass: user.unexpired_bypass(now).map(|bypass| bypass.revision),
             pass: state.unexpired_pass(id, now).map(|pass| pass.until),
-            invitation: state
-                .activations
-                .of_user(id, now)
-                .map(|it| it.nominal_expiry.unwrap_or(it.expires)),
+            invitation: invitation.map(nominal_expiry),
+            resends: invitation.into_iter().flat_map(resends).collect(),
             hold: state.deletion_hold(id).map(|hold| hold.text.clone()),
         })
     }
@@ -143,6 +149,7 @@ impl UserForm {
         slots.value(field::BYPASS, &mut self.bypass);
         slots.value(field::PASS, &mut self.pass);
         slots.value(field::INVITATION, &mut self.invitation);
+        slots.set(field::RESENDS, &mut self.resends);
         slots.value(field::HOLD, &mut self.hold);
     }
 
@@ -200,7 +207,8 @@ impl UserForm {
         if self.pass.is_some() && self.pass != wanted.pass {
             undo.push(RevokeAccessPass { user });
         }
-        if self.invitation.is_some() && self.invitation != wanted.invitation {
+        let was_resent = beyond(&self.resends, &wanted.resends).next().is_some();
+        if self.invitation.is_some() && (self.invitation != wanted.invitation || was_resent) {
             undo.push(WithdrawInvitation { user });
         }
     }
@@ -286,6 +294,15 @@ impl UserForm {
             None => undo.push(UnblockUser { user, reason: REASON.into(), by: by.clone() }),
         }
     }
+}
+
+fn nominal_expiry(invitation: &Activation) -> Timestamp {
+    invitation.nominal_expiry.unwrap_or(invitation.expires)
+}
+
+fn resends(invitation: &Activation) -> impl Iterator<Item = (Timestamp, u32)> {
+    (invitation.repeats.saturating_sub(RESENDS_MAX)..invitation.repeats)
+        .map(|number| (nominal_expiry(invitation), number))
 }
 
 /// The items of `all` that `others` lack.

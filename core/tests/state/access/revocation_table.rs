@@ -88,7 +88,7 @@ fn has_session(replica: &Replica, n: u8) -> bool {
     replica.state.valid_access(access_id(n), replica.state.time()).is_some()
 }
 
-fn has(grant: &str, replica: &Replica, attempt: u64) -> bool {
+fn has(grant: &str, replica: &Replica, attempt: u64, generation: u64) -> bool {
     let (state, user, now) = (&replica.state, user_id(1), replica.state.time());
     match grant {
         "console or portal session" => has_session(replica, OTHER),
@@ -102,6 +102,7 @@ fn has(grant: &str, replica: &Replica, attempt: u64) -> bool {
             let redeem = RedeemLogin { client: client_id(VPN), user: Some(user), redemption };
             replica.clone().apply(redeem.into()) == Applied::Done
         }
+        "browser sign-in past its password" => state.ticket_generation(user) == generation,
         "unfinished enrolment" => state.enrolments().of_user(user).next().is_some(),
         "invitation" => state.activations().invites(user, now),
         "one-time bypass" => state.user(user).expect("Alice").bypass_at(now).is_some(),
@@ -117,16 +118,17 @@ fn each_grant_ends_or_stays_as_the_manual_says() {
         .map(|line| line.trim_matches('|').split('|').map(str::trim).collect())
         .collect();
     let [events, _, grants @ ..] = &rows[..] else { panic!("the manual has no table") };
-    assert_eq!((events.len(), grants.len()), (7, 10));
+    assert_eq!((events.len(), grants.len()), (7, 11));
     let (before, attempt) = with_all_grants();
+    let generation = before.state.ticket_generation(user_id(1));
     let mut wrong = Vec::new();
     for (column, event) in events.iter().enumerate().skip(1) {
         let mut after = before.clone();
         cause(event, &mut after);
         after.state = State::decode(&after.state.encode().expect("encodes")).expect("decodes");
         for row in grants {
-            assert!(has(row[0], &before, attempt), "Alice has no {}", row[0]);
-            let found = if has(row[0], &after, attempt) { "stays" } else { "ends" };
+            assert!(has(row[0], &before, attempt, generation), "Alice has no {}", row[0]);
+            let found = if has(row[0], &after, attempt, generation) { "stays" } else { "ends" };
             if found != row[column] {
                 wrong.push(format!("{event}: the {} {found}", row[0]));
             }

@@ -393,7 +393,10 @@ impl ApiSignIns<'_> {
                 challenge: life,
                 expected: Expected::Factor { first, .. },
                 ..
-            }) if life.id == id => Some(Ticket { cluster, user, first, life }),
+            }) if life.id == id => {
+                let generation = self.decider.look(|state| state.ticket_generation(user));
+                Some(Ticket { cluster, user, first, life, generation })
+            }
             _ => None,
         })
     }

@@ -50,7 +50,7 @@ impl Handler<api::RemoveGroup> for Groups {
     async fn handle(&self, caller: &Caller, op: api::RemoveGroup) -> Result<()> {
         let state = caller.state().await?;
         let (id, group) = group_to_change(caller, &state, api::RemoveGroup::NEEDS, &op.name)?;
-        match caller.propose(RemoveGroup { group: id }.into()).await {
+        match caller.propose(RemoveGroup { group: id, only_if_empty: false }.into()).await {
             // `apply` names only the first place.
             Err(AdminError::Refused(Refusal::GroupInUse { name, by })) => {
                 let places = places(&state, id, group);

@@ -64,6 +64,6 @@ async fn remove(worker: &Caller, name: &str, later: &LaterChanges) -> Result<boo
         return Err(AdminError::Conflict("it has members".to_owned()));
     }
     // `apply` refuses a group that something refers to.
-    worker.propose(RemoveGroup { group }.into()).await?;
+    worker.propose(RemoveGroup::if_empty(&state, group).into()).await?;
     Ok(true)
 }

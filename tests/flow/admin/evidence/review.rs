@@ -148,3 +148,43 @@ fn all_reverts_more_changes_than_a_review_shows() {
         assert_eq!(at.view("jo").await.full_name + &at.view("ann").await.full_name, "");
     });
 }
+
+#[test]
+fn review_lists_and_reverts_a_resend_of_somebody_elses_invitation() {
+    for resends_after in 0..3 {
+        flow(async move |at| {
+            at.set("app.url", "https://mfa.example.org").await;
+            let _server = at.mail_server().await;
+            at.user("new").with_password("correct horse").await;
+            at.edit_user("new", |it| it.mail = text("new@example.org")).await.done();
+            let resend = || api::PrepareBulkAction {
+                body: api::BulkSpec {
+                    action: api::BulkAction::InviteAgain,
+                    group: None,
+                    users: vec!["new".to_owned()],
+                    filter: None,
+                    options: Default::default(),
+                },
+            };
+            let body = api::InvitationSpec {
+                seconds: 3_600,
+                mail: true,
+                replaces: None,
+                choose_password: false,
+            };
+            at.perform(api::InviteUser { user: "new".to_owned(), body }).await.done();
+            let mallory = session(&at, "mallory", "owner").await;
+            let ann = session(&at, "ann", "owner").await;
+            for secret in [&mallory].into_iter().chain([&ann].repeat(resends_after)) {
+                let id = at.perform_as(secret, resend()).await.done().id;
+                at.perform_as(secret, api::StartJob { id, body: Default::default() }).await.done();
+                at.wait(std::time::Duration::from_secs(2)).await;
+            }
+            let found = review(&at).await.changes;
+            let [change] = found.as_slice() else { panic!("{found:?}") };
+            assert_eq!(change.status, ChangeStatus::InEffect);
+            revert_all(&at).await;
+            assert_eq!(at.view("new").await.invited_until, None);
+        });
+    }
+}

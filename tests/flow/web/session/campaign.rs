@@ -1,6 +1,6 @@
 //! A campaign's prompt at a web sign-in.
 
-use watchword_api::{CampaignGoal, CampaignSpec};
+use watchword_api::{CampaignGoal, CampaignSpec, PORTAL_PAGE};
 
 use super::*;
 use crate::harness::{Outcome as _, flow, flow_at_both_levels, minutes};
@@ -109,6 +109,46 @@ fn set_up_after_a_password_alone_asks_only_for_what_is_missing() {
             tab.press(SET_UP, &[]).await;
             tab.assert_says(question);
             assert!(!tab.page.text().contains(ASKS_PASSWORD), "{name}");
+        }
+    });
+}
+
+/// What ends a user's sessions, and leaves the password as it is.
+async fn revoke(at: &Scene, round: usize) {
+    let user = "jo".to_owned();
+    if round == 0 {
+        return at.perform(watchword_api::EndSessions { user }).await.map(drop).done();
+    }
+    at.edit_user("jo", |it| it.enabled = Some(false)).await.done();
+    at.edit_user("jo", |it| it.enabled = Some(true)).await.done();
+}
+
+#[test]
+fn revocation_ends_every_sign_in_that_is_past_its_password() {
+    flow(async |at| {
+        let jo = at.user("jo").with_password(PASSWORD).with_hotp().in_groups(&["sales"]).await;
+        let canteen = Application::canteen(&at).await;
+        let wiki = Application::add(&at, "wiki", |_| {}).await;
+        add(&at, retirement(&at, "sales").await).await;
+        // The second round also shows that a sign-in begun after a revocation counts.
+        for round in 0..2 {
+            let mut tabs = [at.web_tab(), at.web_tab(), at.web_tab(), at.web_tab()];
+            let links = [canteen.link(), canteen.link(), wiki.link(), PORTAL_PAGE.to_owned()];
+            for (tab, link) in tabs.iter_mut().zip(links) {
+                tab.open(&link).await;
+                tab.type_password("jo", PASSWORD).await;
+            }
+            let [control, others @ ..] = &mut tabs;
+            control.press(SET_UP, &[]).await;
+            others[0].press(SET_UP, &[]).await;
+            control.type_passcode(&jo, round as u64).await;
+            control.assert_says(MAY_ADD);
+
+            revoke(&at, round).await;
+            for tab in others {
+                tab.type_passcode(&jo, round as u64 + 1).await;
+                tab.assert_says(ASKS_PASSWORD);
+            }
         }
     });
 }
