@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use watchword_admin_kit::outbox::{Recipient, done_at};
+use watchword_admin_kit::outbox::{Recipient, done_at, estimate_segments};
 use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, MessageKind, OUTBOX_PAGE_ROWS, OutboxFilter, OutboxMessage, OutboxProvider,
@@ -72,9 +72,11 @@ fn view(snapshot: &Snapshot, selection: &Selection) -> OutboxView {
     let ends = MEDIA.map(|medium| {
         let is_waiting =
             |it: &&Entry| it.status == OutboxStatus::Waiting && it.recipient.medium == medium;
-        let waiting: Vec<_> = entries.iter().filter(is_waiting).collect();
-        let is_shown = waiting.iter().any(|entry| selection.has(snapshot, entry.id));
-        is_shown.then(|| done_at(&snapshot.state, medium, waiting.len() as u64, snapshot.now))
+        let waiting: Vec<_> = entries.iter().filter(is_waiting).map(|entry| entry.id).collect();
+        let is_shown = waiting.iter().any(|&id| selection.has(snapshot, id));
+        is_shown.then(|| {
+            done_at(&snapshot.state, medium, units(snapshot, medium, &waiting), snapshot.now)
+        })
     });
     let ends: Option<Vec<_>> = ends.into_iter().flatten().collect();
     entries.retain(|entry| selection.has(snapshot, entry.id));
@@ -96,6 +98,16 @@ fn view(snapshot: &Snapshot, selection: &Selection) -> OutboxView {
         providers: providers.map(|provider| provider_view(snapshot, &provider)).collect(),
         messages: listed.map(|entry| message_view(snapshot, entry)).collect(),
     }
+}
+
+/// How many emails or SMS segments these messages take.
+fn units(snapshot: &Snapshot, medium: Medium, messages: &[MessageId]) -> u64 {
+    if medium == Medium::Mail {
+        return messages.len() as u64;
+    }
+    let segments =
+        |id| snapshot.source_of(id).map_or(1, |source| source.units(&snapshot.state, id));
+    estimate_segments(messages, segments)
 }
 
 fn entries(snapshot: &Snapshot) -> Vec<Entry<'_>> {

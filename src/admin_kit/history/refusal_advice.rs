@@ -3,6 +3,8 @@
 use watchword_api::{ClientType, LoginAdvice};
 use watchword_core::client::{Client, ClientKind};
 use watchword_core::login::attempt::Reason;
+use watchword_core::state::State;
+use watchword_core::user::User;
 
 /// The advice for a refusal at this kind of client.
 pub fn advice_at(kind: Option<ClientType>, reason: Reason) -> &'static str {
@@ -27,6 +29,15 @@ pub fn advice_at(kind: Option<ClientType>, reason: Reason) -> &'static str {
         }
         _ => advice(reason),
     }
+}
+
+/// The advice for a wrong code of a user who has no token that could be out of sync.
+pub(crate) fn tokenless_advice(state: &State, user: &User, reason: Reason) -> Option<&'static str> {
+    let has_token = state.devices_of(user).any(|(_, device)| device.oath().is_some());
+    (reason == Reason::PasscodeWrong && !has_token).then_some(
+        "If the user did not make this attempt, someone else may know the password. Otherwise, ask \
+         the user to check the code, or send a new invitation.",
+    )
 }
 
 /// The advice for a refusal of `name`, where EAP makes the usual one wrong.

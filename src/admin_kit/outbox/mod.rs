@@ -14,9 +14,7 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_delivery::Message;
 
-pub use self::forecast::{
-    MessageCounts, NOTICE_PARTS, added_messages, done_at, forecast, notice_recipient,
-};
+pub use self::forecast::{done_at, estimate_segments};
 use crate::Pending;
 
 /// One kind of message. It knows whom it owes one, and what that says. It never sends or retries.
@@ -43,6 +41,11 @@ pub trait MessageSource: Send + Sync {
 
     /// Where it goes. `None`: it is no longer needed.
     fn recipient(&self, state: &State, id: MessageId, now: Timestamp) -> Option<Recipient>;
+
+    /// How many emails or SMS segments it takes.
+    fn units(&self, _: &State, _: MessageId) -> u32 {
+        1
+    }
 
     /// Stores what these messages need, such as their codes. It comes before each try.
     fn prepare<'a>(&'a self, _: &'a [MessageId]) -> Pending<'a, ()> {

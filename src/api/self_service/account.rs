@@ -242,6 +242,12 @@ pub struct ApplicationLink {
 pub struct RemovalPreview {
     /// The applications that accept no other everyday method of the user, by the names that people know.
     pub applications: Vec<String>,
+    /// Those that accept none once a campaign has retired the user's other methods.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub later: Vec<String>,
+    /// When the first of those stops working.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub later_from: Option<String>,
 }
 
 impl AccountView {

@@ -180,6 +180,9 @@ pub struct CampaignView {
     #[serde(default)]
     #[schemars(skip_serializing_if = "crate::common::is_zero")]
     pub letter_copies: u64,
+    /// Whether no letter can be printed, because the public URL is not set.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_public_url: bool,
     /// Remaining users who cannot meet the goal in the portal.
     #[serde(default)]
     #[schemars(skip_serializing_if = "crate::common::is_zero")]

@@ -107,7 +107,7 @@ pub struct Invitation {
     /// Whether that was because a mail server has failed, so that a later attempt may work.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub mail_failed: bool,
-    /// Whether the mail still waits in the outbox, which goes on trying.
+    /// Whether the mail still waits in the outbox, which keeps retrying.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub queued: bool,
 }

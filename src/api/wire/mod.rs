@@ -28,7 +28,7 @@ pub(crate) use request::{RequestWriter, percent_encoded};
 /// out.
 pub struct Json<T>(PhantomData<T>);
 
-/// A body in JSON whose field `configuration` may be as large as a cluster. Whoever takes it must read each record
+/// A body in JSON whose field `configuration` may be as large as a cluster. Its handler must read each record
 /// with [`read_json`], which has the limits of an ordinary request.
 pub struct WholeConfiguration<T>(PhantomData<T>);
 

@@ -150,7 +150,8 @@ mod tests {
     #[test]
     fn refusal_names_the_recipient_the_moment_or_the_provider() {
         use Fault::{Deferred, Ours, Recipient, Theirs};
-        let (rcpt, dot) = (Step::Recipient, Step::Content);
+        let rcpt = Step::Recipient;
+        let dot = Step::Content;
         for (step, text, expected) in [
             (rcpt, "550 5.7.54 SMTP; Unable to relay recipient in non-accepted domain", Recipient),
             (rcpt, "554 5.7.1 <jo@limit.example>: Relay access denied", Recipient),

@@ -325,33 +325,111 @@ fn help_desk_sees_only_the_messages_of_its_groups() {
     });
 }
 
+/// Prepares the removal of twelve users' phones, each of which gets an SMS.
+async fn prepare_phone_removal(at: &Scene) -> api::JobView {
+    let users = add_users(at, 12).await;
+    for (number, user) in users.iter().enumerate() {
+        at.add_phone(user, &format!("+4420794601{number:02}"), Contact::Text).await;
+    }
+    at.set("notify.changes_by_others", "1").await;
+    let options = api::BulkOptions {
+        method: Some(api::MethodType::Text),
+        including_last: true,
+        ..Default::default()
+    };
+    let body =
+        BulkSpec { action: BulkAction::RemoveMethods, group: None, users, filter: None, options };
+    at.perform(api::PrepareBulkAction { body }).await.done()
+}
+
 #[test]
 fn bulk_sms_leave_half_of_the_pace_to_passcodes() {
     flow(async |at| {
         let carrier = at.carrier().await;
-        let users = add_users(&at, 12).await;
-        for (number, user) in users.iter().enumerate() {
-            at.add_phone(user, &format!("+4420794601{number:02}"), Contact::Text).await;
-        }
-        at.set("notify.changes_by_others", "1").await;
-        let options = api::BulkOptions {
-            method: Some(api::MethodType::Text),
-            including_last: true,
-            ..Default::default()
-        };
-        let body = BulkSpec {
-            action: BulkAction::RemoveMethods,
-            group: None,
-            users,
-            filter: None,
-            options,
-        };
-        let id = at.perform(api::PrepareBulkAction { body }).await.done().id;
+        let id = prepare_phone_removal(&at).await.id;
         at.perform(api::StartJob { id, body: JobStart::default() }).await.done();
         at.wait(Duration::from_secs(12)).await;
         let view = outbox(&at).await;
         // Each has one segment, and the provider would have sent twelve.
         assert_eq!((carrier.requests().len(), view.providers[0].last_day, view.waiting), (6, 6, 6));
+    });
+}
+
+#[test]
+fn forecast_follows_the_length_of_the_sms() {
+    for (padding, segments) in [(0, 1), (100, 2), (250, 3)] {
+        flow(async move |at| {
+            let _carrier = at.carrier().await;
+            if padding > 0 {
+                let frame = format!("{{change}}{}", "x".repeat(padding));
+                at.set("notify.change_message", &frame).await;
+            }
+            let job = prepare_phone_removal(&at).await;
+            let seconds = job.sending.and_then(|it| it.seconds).expect("a forecast");
+            at.perform(api::StartJob { id: job.id, body: JobStart::default() }).await.done();
+            at.wait(Duration::from_secs(seconds * 2 / 3)).await;
+            assert!(outbox(&at).await.waiting > 0, "{seconds} s are too long");
+            at.wait(Duration::from_secs(seconds / 3) + MOMENT).await;
+            let view = outbox(&at).await;
+            assert_eq!((view.waiting, view.providers[0].last_day), (0, 12 * segments));
+        });
+    }
+}
+
+#[test]
+fn bulk_sms_pause_in_a_rush_of_passcodes() {
+    flow(async |at| {
+        let carrier = at.carrier().await;
+        let vpn = at.client("vpn").await;
+        let callers: Vec<_> = (0..8).map(|number| format!("caller{number}")).collect();
+        for (number, caller) in callers.iter().enumerate() {
+            at.user(caller).with_password(PASSWORD).await;
+            at.add_phone(caller, &format!("+4420794602{number:02}"), Contact::Text).await;
+        }
+        let id = prepare_phone_removal(&at).await.id;
+        for caller in &callers {
+            vpn.login(caller, PASSWORD).await;
+        }
+        at.perform(api::StartJob { id, body: JobStart::default() }).await.done();
+        at.wait(Duration::from_secs(5)).await;
+        assert_eq!((carrier.requests().len(), outbox(&at).await.waiting), (callers.len(), 12));
+        at.wait(Duration::from_secs(35)).await;
+        assert_eq!(outbox(&at).await.waiting, 0);
+    });
+}
+
+#[test]
+fn guest_status_ends_with_the_role_of_the_inviter() {
+    flow(async |at| {
+        let _server = mail_server(&at).await;
+        at.user("guest").await;
+        at.edit_user("guest", |it| it.mail = text("guest@example.org")).await.done();
+        let _olga = at.console("olga", "owner", &[]).await;
+        let mallory = crate::admin::evidence::session(&at, "mallory", "owner").await;
+        at.perform_as(&mallory, guest::invitation("guest")).await.done();
+        let removal =
+            api::RemoveAdministrator { user: "mallory".to_owned(), query: Default::default() };
+        at.perform(removal).await.done();
+        let body = api::InvitationCode { code: at.perform(by_email("guest")).await.done().code };
+        assert_eq!(
+            at.perform(api::LookUpInvitation { body }).await.done().password_length_min,
+            None
+        );
+    });
+}
+
+#[test]
+fn address_that_refuses_an_alert_is_listed() {
+    flow(async |at| {
+        let server = mail_server(&at).await;
+        server.script(|_| Treatment::RefuseRecipient("550 5.1.1 No such user"));
+        at.set("alert.mail", "ops@example.org").await;
+        at.console("mallory", "owner", &[]).await;
+        at.wait(minutes(3)).await;
+        let view = outbox(&at).await;
+        let listed = view.messages.iter().find(|it| it.kind == api::MessageKind::Alert);
+        let reason = listed.and_then(|it| it.reason.as_ref());
+        assert!(reason.is_some_and(|it| it.contains("No such user")), "{view:?}");
     });
 }
 

@@ -90,9 +90,6 @@ impl<'a> ApplicationFilter<'a> {
         if clients.is_empty() {
             clients = called(state, name);
         }
-        // Earlier releases have shown removed applications so, and links may still say it.
-        let id = name.strip_prefix("removed (").and_then(|rest| rest.strip_suffix(')'));
-        clients.extend(id.and_then(parse_id));
         Self { state, name, clients }
     }
 

@@ -23,7 +23,7 @@ use self::archived::ArchiveSearch;
 use self::origin::OriginFilter;
 pub use self::test_label::TestLabel;
 use super::NodeHistory;
-use super::refusal_advice::{advice_at, eap_advice};
+use super::refusal_advice::{advice_at, eap_advice, tokenless_advice};
 use super::user_records::RecordOwner;
 use crate::application::kind_of;
 use crate::{AdminError, Result};
@@ -374,7 +374,9 @@ pub fn view(
         Verdict::Refused(_) if continued || !attempt.asker.is_login() => (reason_of(attempt), ""),
         Verdict::Refused(reason) => {
             let for_eap = asking.and_then(|client| eap_advice(client, &attempt.username, reason));
-            (reason.to_string(), for_eap.unwrap_or_else(|| advice_at(client_kind, reason)))
+            let user = attempt.user.and_then(|id| state.user(id));
+            let special = for_eap.or_else(|| tokenless_advice(state, user?, reason));
+            (reason.to_string(), special.unwrap_or_else(|| advice_at(client_kind, reason)))
         }
     };
     let user = attempt.user.filter(|user| state.user(*user).is_some());

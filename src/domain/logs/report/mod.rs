@@ -31,9 +31,6 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 const COUNT_INTERVAL: Duration = Duration::from_secs(300);
 /// Pause between two batches, which leaves the log to the sign-ins.
 const BATCH_PAUSE: Duration = Duration::from_millis(20);
-/// With more users, counting the coverage takes too long for a page, and is done once an hour.
-const LIVE_COVERAGE_USERS_MAX: usize = 50_000;
-const COVERAGE_INTERVAL: Duration = Duration::from_secs(3_600);
 
 /// Makes reports. Clones share everything.
 #[derive(Clone)]
@@ -113,15 +110,13 @@ impl LeaderTask for ReportSchedule {
 
     async fn step(&mut self) -> Result<()> {
         let reporter = &self.reporter;
-        let users = reporter.replica.cluster.look(State::user_count);
         let now = tokio::time::Instant::now();
         if now >= self.count_due {
             self.count_due = now + COUNT_INTERVAL;
             log_failure("count the sign-ins", reporter.count_sign_ins().await);
         }
         if now >= self.coverage_due {
-            let is_large = users > LIVE_COVERAGE_USERS_MAX;
-            self.coverage_due = now + if is_large { COVERAGE_INTERVAL } else { COUNT_INTERVAL };
+            self.coverage_due = now + COUNT_INTERVAL;
             reporter.count_coverage().await?;
         }
         Ok(())

@@ -26,9 +26,9 @@ use watchword_core::state::State;
 use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_delivery::calendar;
 
+use super::now;
 use super::period::{Period, date_of, day_start};
 use super::tally::Tally;
-use super::{LIVE_COVERAGE_USERS_MAX, now};
 use crate::Reports;
 
 /// So many records that the leader has not counted yet are read for a report. That takes about 0.2 s.
@@ -42,8 +42,7 @@ pub(super) struct Usage<'a> {
     now: Timestamp,
     /// The times without data.
     gaps: Vec<Range<Timestamp>>,
-    /// Whether reports have the coverage, and its present value if that was counted.
-    has_coverage: bool,
+    /// `None`: reports have no coverage.
     live_coverage: Option<Coverage>,
 }
 
@@ -164,15 +163,12 @@ impl<'a> Usage<'a> {
             .gaps()
             .chain(is_behind.then(|| totals.counted_until()..now.plus_ms(1)))
             .collect();
-        Self { state, totals, now, gaps, has_coverage: false, live_coverage: None }
+        Self { state, totals, now, gaps, live_coverage: None }
     }
 
     pub(super) fn with_coverage(self, has_coverage: bool) -> Self {
-        let is_counted = self.totals.coverage_on(self.today()).is_some();
-        let is_quick = self.state.user_count() <= LIVE_COVERAGE_USERS_MAX;
-        let live_coverage =
-            (has_coverage && (is_quick || !is_counted)).then(|| self.state.coverage(self.now));
-        Self { has_coverage, live_coverage, ..self }
+        let live_coverage = has_coverage.then(|| self.state.coverage(self.now));
+        Self { live_coverage, ..self }
     }
 
     /// The report about `period`, and perhaps only about one `client`.
@@ -263,9 +259,8 @@ impl<'a> Usage<'a> {
     }
 
     fn coverage_on(&self, day: Day) -> Option<MethodCoverage> {
-        let live = self.live_coverage.as_ref().filter(|_| day >= self.today());
-        let coverage =
-            live.or_else(|| self.totals.coverage_on(day)).filter(|_| self.has_coverage)?;
+        let live = self.live_coverage.as_ref()?;
+        let coverage = if day >= self.today() { live } else { self.totals.coverage_on(day)? };
         let method = |&(factor, users): &(_, u32)| MethodCount {
             kind: api::DeviceType::from(factor),
             users: users.into(),

@@ -15,7 +15,6 @@ use watchword_base::compiled_here;
 use watchword_core::command::{InvitePeople, NoteInvited};
 use watchword_core::id::{SourceId, UserId};
 use watchword_core::outbox::{MessageId, Outbox, Priority, Topic};
-use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::sync::InvitationState;
 use watchword_core::time::Timestamp;
@@ -137,11 +136,8 @@ fn is_sending(state: &State, user: UserId) -> bool {
 /// Why the invitations of a source wait for an administrator. `None`: none waits for that.
 pub(super) fn invitation_obstacle(state: &State, id: SourceId) -> Option<&'static str> {
     state.invitations_due(id).next()?;
-    if state.carriers(Medium::Mail).is_empty() {
-        return Some("no SMTP server is configured");
-    }
-    if state.settings().app_url().is_empty() {
-        return Some("the public URL (app.url) is not set");
+    if let Some(obstacle) = mail_obstacle(state) {
+        return Some(obstacle);
     }
     invitable(state, id).next().is_none().then_some(
         "invitations work only in the portal (invitation.needs_password), and the remaining \

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::slice::from_ref;
 
 use watchword_admin_kit::mail::mail_obstacle;
-use watchword_admin_kit::outbox::forecast;
 use watchword_admin_kit::search::cohort::Cohort;
 use watchword_admin_kit::search::roster::cohorts;
 use watchword_admin_kit::search::user_flag::covers;
@@ -25,6 +24,7 @@ use watchword_core::state::State;
 use watchword_delivery::calendar;
 
 use super::{letter, warning};
+use crate::outbox::MessageCounts;
 
 /// The campaign `id` of `state`, with the users whom the caller may see.
 pub(super) async fn of(caller: &Caller, state: &State, id: CampaignId) -> Result<CampaignView> {
@@ -100,13 +100,15 @@ fn describe(
         needing_letter: matching(MemberFilter::NeedsLetter),
         with_letter: matching(MemberFilter::HasLetter),
         letter_copies: count(&|it| it.is_written_to && it.matches(MemberFilter::HasLetter)),
+        lacks_public_url: state.settings().app_url().is_empty(),
         unable: matching(MemberFilter::Unable),
         losing_access: matching(MemberFilter::LosingAccess),
         losses: losses(state, cohorts),
         by_group: by_group.collect(),
         by_day,
         emails_sent: emails_sent(state, id, reach),
-        sending: is_sending.then(|| forecast(state, emailed, 0, now.max(campaign.starts))),
+        sending: is_sending
+            .then(|| MessageCounts::of_emails(emailed).forecast(state, now.max(campaign.starts))),
         warnings: warning::all(state, (id, campaign), cohorts, reach),
     }
 }

@@ -29,10 +29,14 @@ pub(super) fn all(
 ) -> Vec<String> {
     let remaining = || cohorts.iter().filter(|(cohort, _)| cohort.standing == Standing::Remaining);
     let unable = remaining().filter_map(|(cohort, _)| cohort.obstacle).min().map(|reason| {
-        format!("Some users cannot meet the goal in the portal. For example, {reason}.")
+        format!("Some users cannot meet the goal in the portal. For one of them, {reason}.")
     });
     let mail = mail_obstacle(state).filter(|_| remaining().any(|(cohort, _)| cohort.has_mail));
     let mail = mail.map(|reason| format!("No emails are sent, because {reason}."));
+    let needs_letters = remaining().any(|(cohort, _)| cohort.matches(MemberFilter::NeedsLetter));
+    let letters = (needs_letters && state.settings().app_url().is_empty()).then(|| {
+        "No letters can be printed, because the public URL (app.url) is not set.".to_owned()
+    });
     let sees_all = *reach == UserScope::Everybody;
     let nobody = (sees_all && cohorts.is_empty())
         .then(|| "No users are affected. Check the groups and the methods.".to_owned());
@@ -40,6 +44,7 @@ pub(super) fn all(
     let warnings = [
         nobody,
         mail,
+        letters,
         late,
         unable,
         unavailable(state, campaign),

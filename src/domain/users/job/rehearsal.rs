@@ -3,10 +3,9 @@
 use std::sync::Arc;
 
 use watchword_admin_kit::caller::draft::Draft;
-use watchword_admin_kit::outbox::{added_messages, forecast};
+use watchword_admin_kit::outbox::time_of;
 use watchword_admin_kit::{Caller, Result};
 use watchword_api::SendingForecast;
-use watchword_base::clock;
 use watchword_core::{Command, State};
 
 use super::Jobs;
@@ -14,6 +13,7 @@ use super::later_changes::LaterChanges;
 use super::requester::Requester;
 use super::step::{Plan, Step};
 use super::store::SharedJob;
+use crate::outbox::MessageCounts;
 
 /// What the rows so far would have done.
 pub(super) struct Rehearsal {
@@ -47,9 +47,11 @@ impl Rehearsal {
 
     /// The messages of all rows. `None`: there are none.
     pub(super) fn sending(&self) -> Option<SendingForecast> {
-        let added = added_messages(&self.base, &self.state());
-        let emails = added.emails + self.direct_emails;
-        Some(forecast(&self.base, emails, added.sms, clock::now())).filter(|it| !it.is_empty())
+        let state = self.state();
+        let now = time_of(&state);
+        let mut added = MessageCounts::added(&self.base, &state, now);
+        added.emails += self.direct_emails;
+        Some(added.forecast(&self.base, now)).filter(|it| !it.is_empty())
     }
 }
 

@@ -1,6 +1,7 @@
 //! The messages to users that the outbox sends.
 
 mod campaign;
+mod forecast;
 mod invitation;
 mod notice;
 mod reminder;
@@ -9,6 +10,8 @@ use std::sync::Arc;
 
 use watchword_admin_kit::Replica;
 use watchword_admin_kit::outbox::MessageSource;
+
+pub(crate) use self::forecast::MessageCounts;
 
 pub fn sources(replica: &Replica) -> [Arc<dyn MessageSource>; 4] {
     [

@@ -1,6 +1,6 @@
 //! Which methods the applications take from a person, so that the portal can ask for one that fits.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use watchword_admin_kit::application::signs_users_in;
 use watchword_admin_kit::user::method::parse_id;
@@ -93,17 +93,29 @@ impl Handler<api::PreviewOwnRemoval> for SelfService {
         let now = clock::now().max(state.time());
         let without = state.foresee(now, LoseDevice { device }.into())?;
         let mut applications = BTreeSet::new();
+        let mut later = BTreeMap::new();
+        // A campaign may retire the methods that are left.
+        let deadlines = state.campaigns().map(|(_, campaign)| campaign.deadline);
+        let times: BTreeSet<_> = deadlines.filter(|time| *time > now).chain([now]).collect();
         let built_in = [PORTAL, CONSOLE].into_iter().filter_map(|id| Some((id, state.client(id)?)));
         for (id, client) in state.clients().chain(built_in) {
-            let is_theirs =
-                signs_users_in(&state, id) && (id != CONSOLE || !state.grants(user).is_empty());
+            if !signs_users_in(&state, id) || (id == CONSOLE && state.grants(user).is_empty()) {
+                continue;
+            }
             let reach_in =
-                |state| reach(Situation::at(state, id, Some(user), Origin::signed(""), now));
-            if is_theirs && reach_in(&without) < reach_in(&state) {
-                applications.insert(shown_name(client));
+                |state, time| reach(Situation::at(state, id, Some(user), Origin::signed(""), time));
+            match times.iter().find(|&&time| reach_in(&without, time) < reach_in(&state, time)) {
+                Some(&time) if time == now => _ = applications.insert(shown_name(client)),
+                Some(&time) => _ = later.insert(shown_name(client), time),
+                None => {}
             }
         }
-        Ok(RemovalPreview { applications: applications.into_iter().collect() })
+        later.retain(|name, _| !applications.contains(name));
+        Ok(RemovalPreview {
+            applications: applications.into_iter().collect(),
+            later_from: later.values().copied().min().map(rfc3339),
+            later: later.into_keys().collect(),
+        })
     }
 }
 

@@ -77,8 +77,16 @@ fn notice_of(caller: &Caller, state: &State, link: &str) -> Result<Option<u64>> 
 
 /// The link of the notice with this number, behind the address of the portal.
 pub(crate) fn dispute_link(keys: &Keyring, state: &State, number: u64) -> Result<String> {
-    let proof = proof(keys, state, number)?;
-    Ok(format!("not-me/{number}-{proof}"))
+    Ok(link_with(number, &proof(keys, state, number)?))
+}
+
+/// A link of the same length, which proves nothing.
+pub(crate) fn sample_dispute_link(number: u64) -> String {
+    link_with(number, &HEXLOWER.encode(&[0; 16]))
+}
+
+fn link_with(number: u64, proof: &str) -> String {
+    format!("not-me/{number}-{proof}")
 }
 
 fn proof(keys: &Keyring, state: &State, number: u64) -> Result<String> {

@@ -173,6 +173,9 @@ struct RemovePage {
     is_last: bool,
     /// The applications that the user could no longer sign in to.
     closed: Vec<String>,
+    /// The same once a campaign has retired the other methods, and when that begins.
+    closed_later: Vec<String>,
+    later_from: Option<String>,
 }
 
 impl RemovePage {
@@ -211,8 +214,18 @@ async fn confirm_removal(id: &HexId, person: PortalUser, intent: &Intent) -> Pag
     };
     let preview = visitor.call(PreviewOwnRemoval { id: method.view.id.clone() }).await?;
     let closed = preview.applications.iter().map(|name| shown_name(&page, name)).collect();
+    let closed_later = preview.later.iter().map(|name| shown_name(&page, name)).collect();
     let is_last = method.is_everyday() && account.everyday() == 1;
-    render(&RemovePage { page, method, is_lost, may_add: account.may_add(), is_last, closed })
+    render(&RemovePage {
+        page,
+        method,
+        is_lost,
+        may_add: account.may_add(),
+        is_last,
+        closed,
+        closed_later,
+        later_from: preview.later_from,
+    })
 }
 
 /// `typed` is a name that was refused.

@@ -14,7 +14,7 @@ use crate::table::user::{NAME, PERSON};
 /// Headings under which people write usernames as well as full names.
 const USERS: &str = "user account benutzer utilisateur usuario utente employee leaver person \
                      mitarbeiter nombre employeename";
-/// Headings of a list of one column, which may go on as a title: `Leavers in March`.
+/// Headings of a list of one column, which may continue as a title: `Leavers in March`.
 const TITLES: &str = "users usernames accounts employees leavers names emails";
 /// Headings of email addresses that an import does not know.
 const ADDRESSES: &str = "primarysmtpaddress primaryemail workemail";

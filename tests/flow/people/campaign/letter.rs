@@ -179,3 +179,18 @@ fn no_code_that_an_administrator_has_seen_outlives_that_role_through_a_letter() 
             .refused();
     });
 }
+
+#[test]
+fn campaign_offers_no_letters_without_a_public_url() {
+    flow(async |at| {
+        at.user("jo").with_password("correct horse").in_groups(&["sales"]).await;
+        add(&at, enrolment(&at, "sales", 100).await).await;
+        let mut desk = at.console("ann", "owner", &[]).await;
+        for (url, is_offered) in [("", false), ("https://mfa.example.org", true)] {
+            at.set("app.url", url).await;
+            desk.open("/campaigns/named/sales").await;
+            assert_eq!(desk.page.text().contains("Download letters"), is_offered);
+            assert_eq!(desk.page.text().contains("No letters can be printed"), !is_offered);
+        }
+    });
+}

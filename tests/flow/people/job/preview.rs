@@ -8,6 +8,7 @@ use watchword_core::user::device::Contact;
 
 use super::{Desk, count_sent, invite, is_valid, rows};
 use crate::harness::{Outcome as _, Scene, flow, flow_at_both_levels, text};
+use crate::people::campaign;
 
 const USERS_PER_ACTION: usize = 4;
 
@@ -175,5 +176,28 @@ fn import_preview_counts_the_messages_of_its_updates() {
         let all = || server.mails().len() + carrier.requests().len();
         count_sent(&at, expected.0 + expected.1, all).await;
         assert_eq!((server.mails().len(), carrier.requests().len()), expected);
+    });
+}
+
+#[test]
+fn import_preview_counts_the_emails_of_a_campaign_and_the_revoked_invitations() {
+    flow(async |at| {
+        let desk = Desk::owner(&at).await;
+        at.set("app.url", "https://mfa.example.org").await;
+        at.set("notify.changes_by_others", "0").await;
+        let server = at.mail_server().await;
+        for (name, group) in [("unlisted", "sales"), ("moved", "lab"), ("other", "lab")] {
+            at.user(name).with_password("correct horse").in_groups(&[group]).await;
+        }
+        at.edit_user("other", |it| it.mail = text("ohter@example.org")).await.done();
+        invite(&at, "other").await;
+        campaign::add(&at, campaign::enrolment(&at, "sales", 2_000).await).await;
+        let file = "username,mail,groups\nunlisted,unlisted@example.org,sales\n\
+                    moved,moved@example.org,sales\nother,other@example.org,lab\n";
+        let preview = desk.preview(file).await;
+        assert_eq!(preview.losses.revoked_invitations, 1);
+        assert_eq!(preview.sending.as_ref().map(|it| it.emails), Some(2));
+        desk.run(&preview, true).await;
+        assert_eq!(count_sent(&at, 2, || server.mails().len()).await, 2);
     });
 }

@@ -99,7 +99,7 @@ fn invitations_wait_with_an_alert_until_they_can_be_sent() {
         hire(&at, 1);
         add_inviting_source(&at).await;
         let notes = run(&at).await.notes.concat();
-        assert!(notes.contains("no SMTP server is configured"), "{notes}");
+        assert!(notes.contains("there is no SMTP server"), "{notes}");
         let server = at.mail_server().await;
         let alert = alerts(&at, AlertKind::Invitations).await.concat();
         assert!(alert.contains("app.url"), "{alert}");

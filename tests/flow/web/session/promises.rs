@@ -156,3 +156,23 @@ fn retired_method_is_marked_and_opens_no_listed_application() {
         tab.assert_says("Applications no longer accept it.");
     });
 }
+
+#[test]
+fn removal_names_what_stops_working_when_the_other_method_is_retired() {
+    flow(async |at| {
+        let _carrier = at.carrier().await;
+        let jo = at.user("jo").with_password(PASSWORD).with_hotp().in_groups(&["sales"]).await;
+        at.add_phone("jo", "+442079460123", Contact::Text).await;
+        at.client("vpn").await;
+        let session = session(&at, &jo).await;
+        let phone = at.view("jo").await.devices[1].id.clone();
+        let preview = async || {
+            at.perform_as(&session, api::PreviewOwnRemoval { id: phone.clone() }).await.done()
+        };
+        assert!(preview().await.later.is_empty());
+        add(&at, retirement(&at, "sales").await).await;
+        let preview = preview().await;
+        assert_eq!((preview.applications, preview.later), (vec![], vec!["vpn".to_owned()]));
+        assert!(preview.later_from.is_some());
+    });
+}

@@ -81,7 +81,7 @@ fn actions(cx: &ConsoleRequest, campaign: &CampaignView) -> impl Iterator<Item =
             .first()
             .when(can_remind && cx.may_for_all::<RemindCampaign>()),
         letters
-            .filter(|_| has_started && cx.may::<PrintLetters>())
+            .filter(|_| has_started && !campaign.lacks_public_url && cx.may::<PrintLetters>())
             .map(|label| letter_button(label, &campaign.name)),
         Action::link("Edit", format!("{page}/edit")).when(cx.may_for_all::<EditCampaign>()),
         Action::link("Remove", format!("{page}/remove"))
