@@ -23,7 +23,7 @@ use watchword_core::state::State;
 use watchword_core::time::DAY_MS;
 use watchword_delivery::{Alert, Deliveries};
 
-use super::recipient::{Envelope, Recipient, SEND_TIMEOUT};
+use super::recipient::{Envelope, Recipient};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// Pause before a recipient that has failed is tried again.
@@ -170,7 +170,7 @@ impl NoticeSender {
         envelope.servers.splice(..0, gravest.routes.mail_servers.iter().cloned());
         envelope.footer =
             "You are receiving this email because your address received alerts before this change.";
-        backlog.recipient.send(&self.deliveries, &alert, &envelope, SEND_TIMEOUT).await
+        backlog.recipient.deliver(&self.replica, &self.deliveries, &alert, &envelope).await
     }
 
     /// `None`: it was erased.

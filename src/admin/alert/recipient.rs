@@ -7,7 +7,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use futures::future::join_all;
 use serde_json::json;
-use watchword_admin_kit::{AdminError, Caller, Handler, Result};
+use watchword_admin_kit::{AdminError, Caller, Handler, Replica, Result};
 use watchword_api::{self as api, AlertCode, ProviderReport};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
@@ -28,7 +28,7 @@ use crate::outbox::note_alert;
 use crate::{Admin, Dispatcher};
 
 /// How long a mail server or a webhook may take, with retries.
-pub(super) const SEND_TIMEOUT: Duration = Duration::from_secs(20);
+const SEND_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long the next alert waits for a log that may have no quorum.
 const NOTE_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -147,15 +147,7 @@ impl Admin {
         if alert.code == Some(AlertCode::FraudReported) && !self.host.is_console_apart {
             envelope.link_to(&format!("people/named/{}", path_segment(&alert.subject)));
         }
-        let sent = to.send(&self.reach.deliveries, &outgoing, &envelope, SEND_TIMEOUT).await;
-        if let Recipient::Mail(address) = to {
-            let noting =
-                note_alert(&self.replica, address, sent.as_ref().err().map(String::as_str));
-            if !matches!(tokio::time::timeout(NOTE_TIMEOUT, noting).await, Ok(Ok(()))) {
-                tracing::debug!("cannot record the result of an alert in the outbox");
-            }
-        }
-        sent
+        to.deliver(&self.replica, &self.reach.deliveries, &outgoing, &envelope).await
     }
 }
 
@@ -217,7 +209,25 @@ fn path_segment(segment: &str) -> String {
 }
 
 impl Recipient {
-    pub(super) async fn send(
+    /// Sends `alert`. An address that does not take it is shown in the outbox.
+    pub(super) async fn deliver(
+        &self,
+        replica: &Replica,
+        deliveries: &Deliveries,
+        alert: &Alert,
+        envelope: &Envelope,
+    ) -> Result<(), String> {
+        let sent = self.send(deliveries, alert, envelope, SEND_TIMEOUT).await;
+        if let Self::Mail(address) = self {
+            let noting = note_alert(replica, address, sent.as_ref().err().map(String::as_str));
+            if !matches!(tokio::time::timeout(NOTE_TIMEOUT, noting).await, Ok(Ok(()))) {
+                tracing::debug!("cannot record the result of an alert in the outbox");
+            }
+        }
+        sent
+    }
+
+    async fn send(
         &self,
         deliveries: &Deliveries,
         alert: &Alert,

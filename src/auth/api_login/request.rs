@@ -14,7 +14,9 @@ use zeroize::Zeroizing;
 use crate::api_login::login_handle::DirectoryPrompt;
 use crate::api_login::status::decision_of;
 use crate::api_login::{ApiLogin, LoginInput};
-use crate::reply::challenge::{ChallengeToken, Expected, PendingLogin, PromptKind, client_of};
+use crate::reply::challenge::{
+    ChallengeToken, Expected, PendingLogin, PromptKind, TokenContent, client_of,
+};
 use crate::{ApiSignIns, Credential, Decider, Error, Outcome, Request, Requester};
 
 impl ApiLogin {
@@ -77,8 +79,8 @@ impl ApiSignIns<'_> {
         token: &[u8],
         asked: Option<DirectoryPrompt>,
     ) -> Option<ApiLogin> {
-        let (token, address) =
-            ChallengeToken::open_with_address(self.keys, client_of(login.asker), token)?;
+        let TokenContent { token, address, .. } =
+            TokenContent::open(self.keys, client_of(login.asker), token)?;
         let username = match token {
             ChallengeToken::Pending(pending) | ChallengeToken::Alias { login: pending, .. } => {
                 let user = pending.user;

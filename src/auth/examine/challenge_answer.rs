@@ -13,7 +13,7 @@ use crate::examine::refusal::failed;
 use crate::factor::passkey::Assertion;
 use crate::factor::{credential_split, passkey};
 use crate::reply::challenge::{
-    ChallengeToken, Expected, PendingLogin, PromptKind, challenged_client,
+    ChallengeToken, Expected, PendingLogin, PromptKind, TokenContent, challenged_client,
 };
 use crate::request::login_context::LoginContext;
 use crate::{Credential, Error, PasskeyAnswer, Verifier};
@@ -27,7 +27,9 @@ impl Verifier {
     ) -> Result<Examination, Error> {
         let unknown = || Ok(failed(Some(context.id), Reason::ChallengeUnknown));
         let client = challenged_client(context.request);
-        let login = match ChallengeToken::open(&self.keys, client, token) {
+        let content = TokenContent::open(&self.keys, client, token)
+            .filter(|content| !self.decider.look(|state| content.is_revoked(state)));
+        let login = match content.map(|content| content.token) {
             Some(ChallengeToken::Pending(login) | ChallengeToken::Alias { login, .. })
                 if login.user == context.id && login.cluster == context.decider =>
             {

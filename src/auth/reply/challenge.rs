@@ -10,6 +10,7 @@ use watchword_core::id::{ChallengeId, ClientId, ClusterId, DeviceId, RequestId, 
 use watchword_core::login::attempt::Asker;
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::sha256::sha256;
+use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::name::UserName;
 use watchword_directory::Continuation;
@@ -217,10 +218,16 @@ impl Replies {
         address: &str,
     ) -> Result<Vec<u8>, Error> {
         let is_carried = (1..=ADDRESS_BYTES_MAX).contains(&address.len());
-        let sealed = if is_carried {
-            seal_content(&self.keys, client, &(token, address))
-        } else {
-            token.seal(&self.keys, client)
+        let address = if is_carried { address } else { "" };
+        let generation = token.user().and_then(|user| {
+            self.decider
+                .look(|state| state.rules().revokes_tickets.then(|| state.ticket_generation(user)))
+        });
+        // Nodes of the previous release read only the two shorter forms.
+        let sealed = match generation {
+            Some(generation) => seal_content(&self.keys, client, &(token, address, generation)),
+            None if is_carried => seal_content(&self.keys, client, &(token, address)),
+            None => token.seal(&self.keys, client),
         };
         sealed.map_err(Error::Challenge)
     }
@@ -235,23 +242,44 @@ impl ChallengeToken {
 
     /// The token in `bytes`, if it was issued to `client` by a node of this cluster.
     pub(crate) fn open(keys: &Keyring, client: ClientId, bytes: &[u8]) -> Option<Self> {
-        Self::open_with_address(keys, client, bytes).map(|(token, _)| token)
+        TokenContent::open(keys, client, bytes).map(|content| content.token)
     }
 
-    /// The same, and the address that was sealed into it. That is empty if there is none.
-    pub(crate) fn open_with_address(
-        keys: &Keyring,
-        client: ClientId,
-        bytes: &[u8],
-    ) -> Option<(Self, SmolStr)> {
-        let clear = keys.open_bytes(Owner::Challenge(client), bytes).ok()?;
-        match codec::decode::<Self, TOKEN_BYTES_MAX>(&clear) {
-            Ok(token) => Some((token, SmolStr::default())),
-            Err(_) => {
-                let both = codec::decode::<(Self, String), { 2 * TOKEN_BYTES_MAX }>(&clear);
-                both.ok().map(|(token, address)| (token, SmolStr::from(address)))
-            }
+    fn user(&self) -> Option<UserId> {
+        match self {
+            Self::Pending(login) | Self::Alias { login, .. } => Some(login.user),
+            Self::Directory(_) => None,
         }
+    }
+}
+
+/// A token, with all that was sealed beside it.
+pub(crate) struct TokenContent {
+    pub(crate) token: ChallengeToken,
+    /// The user's address. Empty: there is none.
+    pub(crate) address: SmolStr,
+    /// See [`State::ticket_generation`]. `None`: an upgrade was not finished.
+    generation: Option<u64>,
+}
+
+impl TokenContent {
+    pub(crate) fn open(keys: &Keyring, client: ClientId, bytes: &[u8]) -> Option<Self> {
+        const LIMIT: usize = 2 * TOKEN_BYTES_MAX;
+        let clear = keys.open_bytes(Owner::Challenge(client), bytes).ok()?;
+        if let Ok((token, address, generation)) = codec::decode::<(_, String, u64), LIMIT>(&clear) {
+            return Some(Self { token, address: address.into(), generation: Some(generation) });
+        }
+        if let Ok((token, address)) = codec::decode::<(_, String), LIMIT>(&clear) {
+            return Some(Self { token, address: address.into(), generation: None });
+        }
+        let token = codec::decode::<_, TOKEN_BYTES_MAX>(&clear).ok()?;
+        Some(Self { token, address: SmolStr::default(), generation: None })
+    }
+
+    /// Whether the user's sessions were revoked since it was issued. It then no longer stands for the password.
+    pub(crate) fn is_revoked(&self, state: &State) -> bool {
+        let issued = self.token.user().zip(self.generation);
+        issued.is_some_and(|(user, generation)| generation < state.ticket_generation(user))
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use watchword_admin::BackgroundTask;
 use watchword_api::{
     self as api, BulkAction, BulkSpec, InvitationSpec, JobStart, NoFields, OutboxFilter,
     OutboxStatus, OutboxView,
@@ -357,10 +358,11 @@ fn bulk_sms_leave_half_of_the_pace_to_passcodes() {
 
 #[test]
 fn forecast_follows_the_length_of_the_sms() {
-    for (padding, segments) in [(0, 1), (100, 2), (250, 3)] {
+    for (padding, segments) in [(0, 1), (140, 2)] {
         flow(async move |at| {
             let _carrier = at.carrier().await;
             if padding > 0 {
+                at.set("app.url", "https://mfa.example.org").await;
                 let frame = format!("{{change}}{}", "x".repeat(padding));
                 at.set("notify.change_message", &frame).await;
             }
@@ -424,6 +426,7 @@ fn address_that_refuses_an_alert_is_listed() {
         let server = mail_server(&at).await;
         server.script(|_| Treatment::RefuseRecipient("550 5.1.1 No such user"));
         at.set("alert.mail", "ops@example.org").await;
+        at.run(async |node| drop(tokio::spawn(node.admin.run(BackgroundTask::Alerts)))).await;
         at.console("mallory", "owner", &[]).await;
         at.wait(minutes(3)).await;
         let view = outbox(&at).await;

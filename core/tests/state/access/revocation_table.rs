@@ -102,7 +102,7 @@ fn has(grant: &str, replica: &Replica, attempt: u64, generation: u64) -> bool {
             let redeem = RedeemLogin { client: client_id(VPN), user: Some(user), redemption };
             replica.clone().apply(redeem.into()) == Applied::Done
         }
-        "browser sign-in past its password" => state.ticket_generation(user) == generation,
+        "sign-in that waits for a code" => state.ticket_generation(user) == generation,
         "unfinished enrolment" => state.enrolments().of_user(user).next().is_some(),
         "invitation" => state.activations().invites(user, now),
         "one-time bypass" => state.user(user).expect("Alice").bypass_at(now).is_some(),

@@ -3,7 +3,7 @@
 use watchword_api::{CampaignGoal, CampaignSpec, PORTAL_PAGE};
 
 use super::*;
-use crate::harness::{Outcome as _, flow, flow_at_both_levels, minutes};
+use crate::harness::{Outcome as _, Question, Rejected, flow, flow_at_both_levels, minutes};
 use crate::people::campaign::{add, enrolment, retirement};
 
 #[test]
@@ -129,6 +129,7 @@ fn revocation_ends_every_sign_in_that_is_past_its_password() {
         let jo = at.user("jo").with_password(PASSWORD).with_hotp().in_groups(&["sales"]).await;
         let canteen = Application::canteen(&at).await;
         let wiki = Application::add(&at, "wiki", |_| {}).await;
+        let vpn = at.client("vpn").await;
         add(&at, retirement(&at, "sales").await).await;
         // The second round also shows that a sign-in begun after a revocation counts.
         for round in 0..2 {
@@ -144,7 +145,12 @@ fn revocation_ends_every_sign_in_that_is_past_its_password() {
             control.type_passcode(&jo, round as u64).await;
             control.assert_says(MAY_ADD);
 
+            let challenge = vpn.ask(&Question::login("jo", PASSWORD)).await;
+
             revoke(&at, round).await;
+            let answer =
+                Question::login("jo", &jo.passcode(round as u64 + 1)).answering(&challenge);
+            assert_eq!(vpn.ask(&answer).await.code, Rejected);
             for tab in others {
                 tab.type_passcode(&jo, round as u64 + 1).await;
                 tab.assert_says(ASKS_PASSWORD);

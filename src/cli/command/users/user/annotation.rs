@@ -48,13 +48,9 @@ pub(super) fn hold(HoldArgs { user, reason, node }: HoldArgs) -> Done {
     print_line(&format!("{} is on hold and cannot be deleted", user.username))
 }
 
-/// Adds the hold, the notes and the campaigns to the details of `user`.
+/// Adds the hold and the notes to the details of `user`.
 pub(super) fn add_rows(listing: &mut Listing, user: &UserView) {
     let signed = |note: &NoteView| format!("{} ({}, {})", note.text, note.by, note.time);
     listing.add_rows(user.hold.iter().map(|hold| ["on hold".to_owned(), signed(hold)]));
     listing.add_rows(user.notes.iter().map(|note| [format!("note {}", note.id), signed(note)]));
-    listing.add_rows(user.campaigns.iter().map(|campaign| {
-        let progress = if campaign.done { "done" } else { "remaining" };
-        ["campaign".to_owned(), format!("{}: {progress}", campaign.name)]
-    }));
 }
