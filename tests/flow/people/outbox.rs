@@ -426,6 +426,7 @@ fn address_that_refuses_an_alert_is_listed() {
         let server = mail_server(&at).await;
         server.script(|_| Treatment::RefuseRecipient("550 5.1.1 No such user"));
         at.set("alert.mail", "ops@example.org").await;
+        at.set("audit.notices", "roles").await;
         at.run(async |node| drop(tokio::spawn(node.admin.run(BackgroundTask::Alerts)))).await;
         at.console("mallory", "owner", &[]).await;
         at.wait(minutes(3)).await;
