@@ -75,6 +75,7 @@ impl RestartKeys {
             in_flight_max: _,
             duplicate_window,
             proxy_protocol_from: _,
+            virtual_addresses,
         } = radius;
         let radsec = radsec.as_ref().map(|radsec| {
             let RadsecConfig {
@@ -139,6 +140,7 @@ impl RestartKeys {
             ("[radius] listen", format!("{logins:?}")),
             ("[radius] accounting", format!("{accounting:?}")),
             ("[radius] duplicate_window", format!("{duplicate_window:?}")),
+            ("[radius] virtual_addresses", format!("{virtual_addresses:?}")),
             ("[radsec] listen", format!("{radsec:?}")),
             ("[ldap] listen", format!("{:?}", ldap.map(|([listen, _], ..)| listen))),
             ("[ldap] tls_listen", format!("{:?}", ldap.map(|([_, listen], ..)| listen))),

@@ -1,9 +1,9 @@
-//! At which nodes each gateway was seen, and so which gateways the loss of some nodes leaves without a server.
+//! At which nodes each gateway was seen.
 
 use core::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
-use super::RadiusGateway;
+use super::{DrillVerdict, GatewayDetails, RadiusGateway};
 use crate::id::ClientId;
 use crate::limits::{GATEWAY_ACTIVE_MS, GATEWAYS_MAX, SIGHTING_MS};
 use crate::node::NodeId;
@@ -19,6 +19,8 @@ pub struct Sighting {
     pub node: NodeId,
     /// When it was recorded. The node may have had requests for up to a day after that.
     pub time: Timestamp,
+    /// The load balancer that passed it on, or the virtual address that it was sent to.
+    pub via: Option<IpAddr>,
 }
 
 /// The latest recorded request of each gateway at each node.
@@ -27,6 +29,10 @@ pub struct Coverage {
     pub(crate) sightings: OrdMap<RadiusGateway, Arc<[Sighting]>>,
     /// When expired sightings were last removed.
     pub(crate) swept: Timestamp,
+    /// Only gateways with a sighting have these.
+    pub(crate) details: OrdMap<RadiusGateway, GatewayDetails>,
+    /// The load balancers that check each node's health, and the virtual addresses that it can take.
+    pub(crate) node_routes: OrdMap<NodeId, Arc<[IpAddr]>>,
 }
 
 impl Coverage {
@@ -48,10 +54,56 @@ impl Coverage {
         self.sightings.len() >= GATEWAYS_MAX
     }
 
-    pub(crate) fn note(&mut self, gateway: RadiusGateway, sighting: Sighting) {
-        if !self.is_news(gateway, sighting.node, sighting.time) {
-            return;
+    /// What `gateway` calls itself. Empty: it has not said.
+    pub fn name(&self, gateway: RadiusGateway) -> &str {
+        self.details.get(&gateway).map_or("", |details| &details.name)
+    }
+
+    /// Its latest recorded request, at any node.
+    pub fn last_seen(&self, gateway: RadiusGateway) -> Option<Timestamp> {
+        self.of(gateway).iter().map(|it| it.time).max()
+    }
+
+    /// What `node` has said about the load balancers and virtual addresses that lead to it.
+    pub fn routes_to(&self, node: NodeId) -> &[IpAddr] {
+        self.node_routes.get(&node).map_or(&[], |all| all)
+    }
+
+    /// All gateways that are on record, also those that have been quiet for months.
+    pub fn all(&self) -> impl Iterator<Item = RadiusGateway> {
+        self.sightings.keys().copied()
+    }
+
+    /// Takes in the result of a drill that has silenced these nodes.
+    pub(super) fn follow_drill(
+        &mut self,
+        gateway: RadiusGateway,
+        verdict: DrillVerdict,
+        silenced: &[NodeId],
+    ) {
+        let has_failed = match verdict {
+            DrillVerdict::DidNotFailOver => true,
+            DrillVerdict::FailedOver(_) => false,
+            DrillVerdict::Unaffected | DrillVerdict::Inconclusive | DrillVerdict::SentNothing => {
+                return;
+            }
+        };
+        if let Some(details) = self.details.get_mut(&gateway) {
+            details.has_failed_drill = has_failed;
         }
+        // The drill has disproved that it reaches the other nodes.
+        if has_failed {
+            self.retain(gateway, |it| silenced.contains(&it.node));
+        }
+    }
+
+    pub(crate) fn note(&mut self, gateway: RadiusGateway, sighting: Sighting) {
+        if self.is_news(gateway, sighting.node, sighting.time) {
+            self.put(gateway, sighting);
+        }
+    }
+
+    pub(super) fn put(&mut self, gateway: RadiusGateway, sighting: Sighting) {
         let others = self.of(gateway).iter().copied().filter(|it| it.node != sighting.node);
         self.sightings.insert(gateway, others.chain([sighting]).collect());
     }
@@ -67,7 +119,7 @@ impl Coverage {
         }
     }
 
-    pub(super) fn retain(&mut self, gateway: RadiusGateway, stays: impl Fn(&Sighting) -> bool) {
+    fn retain(&mut self, gateway: RadiusGateway, stays: impl Fn(&Sighting) -> bool) {
         if self.of(gateway).iter().all(&stays) {
             return;
         }
@@ -81,15 +133,17 @@ impl Coverage {
 
     pub(crate) fn forget(&mut self, gateway: RadiusGateway) {
         self.sightings.remove(&gateway);
+        self.details.remove(&gateway);
     }
 
-    pub(super) fn of_client(&self, client: ClientId) -> impl Iterator<Item = RadiusGateway> {
+    /// Those of [`Self::all`] that belong to `client`.
+    pub fn of_client(&self, client: ClientId) -> impl Iterator<Item = RadiusGateway> {
         let first = RadiusGateway { client, address: IpAddr::V4(Ipv4Addr::UNSPECIFIED) };
         let gateways = self.sightings.range(first..).map(|(&gateway, _)| gateway);
         gateways.take_while(move |gateway| gateway.client == client)
     }
 
-    fn of(&self, gateway: RadiusGateway) -> &[Sighting] {
+    pub(super) fn of(&self, gateway: RadiusGateway) -> &[Sighting] {
         self.sightings.get(&gateway).map_or(&[], |all| all)
     }
 
@@ -119,25 +173,5 @@ impl State {
     /// Whether `gateway` was seen at a node other than these.
     pub fn is_seen_outside(&self, gateway: RadiusGateway, nodes: &[NodeId]) -> bool {
         self.sightings_of(gateway).any(|it| !nodes.contains(&it.node))
-    }
-
-    /// The active gateways that were seen only at nodes that have been removed since.
-    pub fn orphaned_gateways(&self, now: Timestamp) -> impl Iterator<Item = RadiusGateway> {
-        self.active_gateways(now).filter(|&gateway| !self.is_seen_outside(gateway, &[]))
-    }
-
-    /// The active gateways that use one of the `lost` nodes, and were never seen at a remaining one. The
-    /// `unavailable` nodes do not count as remaining.
-    pub fn stranded_gateways<'a>(
-        &'a self,
-        lost: &'a [NodeId],
-        unavailable: &[NodeId],
-        now: Timestamp,
-    ) -> impl Iterator<Item = RadiusGateway> + use<'a> {
-        let gone = [lost, unavailable].concat();
-        self.active_gateways(now).filter(move |&gateway| {
-            self.gateways.coverage.of(gateway).iter().any(|it| lost.contains(&it.node))
-                && !self.is_seen_outside(gateway, &gone)
-        })
     }
 }

@@ -315,9 +315,8 @@ impl State {
         let time = time.min(drill.until).max(drill.since);
         self.gateways.drills.expire(time);
         let results = self.drill_results(&drill);
-        // The drill has disproved that these gateways reach the other nodes.
-        for result in results.iter().filter(|it| it.verdict == DrillVerdict::DidNotFailOver) {
-            self.gateways.coverage.retain(result.gateway, |it| drill.silenced.contains(&it.node));
+        for result in results.iter() {
+            self.gateways.coverage.follow_drill(result.gateway, result.verdict, &drill.silenced);
         }
         let drills = &mut self.gateways.drills;
         drills.trials = OrdMap::default();

@@ -104,6 +104,8 @@ fn has_other_recovery_key(earlier: &State, last: &State) -> bool {
 fn combined(earlier: State, last: State) -> State {
     let mut restrictions = earlier.restrictions;
     restrictions.former_names = last.restrictions.former_names;
+    let mut gateways = earlier.gateways;
+    gateways.blocks.blocked = gateways.blocks.blocked.union(last.gateways.blocks.blocked);
     let transactions = Transactions {
         bindings: earlier.transactions.bindings,
         records: earlier.transactions.records,
@@ -133,6 +135,7 @@ fn combined(earlier: State, last: State) -> State {
         barred_imports: earlier.barred_imports,
         withheld: earlier.withheld,
         restrictions,
+        gateways,
         attestation_roots: common(&earlier.attestation_roots, &last.attestation_roots),
 
         // These follow from the records above.
@@ -155,7 +158,6 @@ fn combined(earlier: State, last: State) -> State {
         unconfirmed: earlier.unconfirmed,
         former_names: earlier.former_names,
         capabilities: earlier.capabilities,
-        gateways: earlier.gateways,
         denied_inputs: earlier.denied_inputs,
         habits_since: earlier.habits_since,
         transactions,

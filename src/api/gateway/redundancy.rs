@@ -6,11 +6,17 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::operation::operations;
+use crate::state_word::state_words;
 use crate::wire::{Json, NoContent};
 use crate::{GatewayResultView, listed};
 
 /// The gateways that a sentence names. It counts the others.
 const NAMED_MAX: usize = 5;
+
+/// What an administrator must know who blocks a gateway.
+pub const GATEWAY_BLOCK_ADVICE: &str = "A block covers every device at this IP address, and no other address. \
+    Anyone who has the gateway can read its shared secret or certificate and send from another address, \
+    so replace that too.";
 
 operations! {
     tag: "Gateways";
@@ -31,6 +37,22 @@ operations! {
         answer: NoContent,
     }
 
+    /// Drop all requests from one IP address of an application, until it is unblocked. Replace the secret too.
+    BlockGateway: POST "/gateways/{application}/{address}/block" {
+        audience: Needs(EditClients),
+        influence: Everybody,
+        path: { application: String, address: String },
+        answer: NoContent,
+    }
+
+    /// Accept the requests of a blocked gateway again.
+    UnblockGateway: DELETE "/gateways/{application}/{address}/block" {
+        audience: Needs(EditClients),
+        influence: Everybody,
+        path: { application: String, address: String },
+        answer: NoContent,
+    }
+
     /// Show the gateways that would have no server without a node.
     ShowStrandedGateways: GET "/members/{id}/gateways" {
         audience: Needs(SeeNodes),
@@ -45,9 +67,32 @@ operations! {
 pub struct GatewayQuery {
     /// Only the gateways of this application.
     pub application: Option<String>,
+    /// Only the gateways whose name contains this text, or that have this IP address.
+    pub search: Option<String>,
+    /// Only the gateways with this secret: `current`, `previous`, `unknown` or `invalid`.
+    pub secret: Option<GatewaySecret>,
 }
 
-/// The gateways that have sent a request in the last 30 days.
+state_words! {
+    /// Which shared secret of its application a gateway uses.
+    GatewaySecret {
+        /// The current one.
+        Current = "current",
+        /// It has used the previous one since the rotation.
+        Previous = "previous",
+        /// No request has shown that since the rotation.
+        Unknown = "unknown",
+        /// The one that it used last has expired or was revoked.
+        Invalid = "invalid",
+    }
+}
+
+impl GatewaySecret {
+    /// All of them.
+    pub const ALL: [Self; 4] = [Self::Current, Self::Previous, Self::Unknown, Self::Invalid];
+}
+
+/// The gateways that have sent a request in the last 30 days, are blocked, or may need a previous secret.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct GatewaysView {
     /// The sites. If the cluster has only one, each of its nodes.
@@ -76,6 +121,22 @@ pub struct GatewayView {
     pub application: String,
     /// The source address, or the address that a load balancer has passed on.
     pub address: String,
+    /// Its NAS-Identifier, which the gateway chooses itself. Only signed requests count.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// Its shared secret: `current`, `previous`, `unknown` (no request since the rotation) or `invalid` (expired
+    /// or revoked). Absent for RADIUS over TLS.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secret: Option<GatewaySecret>,
+    /// Whether its requests are dropped.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_blocked: bool,
+    /// The load balancers and virtual IP addresses that it sends through.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub via: Vec<String>,
+    /// The IDs of the nodes that it reaches, directly or through those.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reaches: Vec<u64>,
     /// Whether several devices send from it, as behind a load balancer or a proxy. They count as one gateway.
     pub is_shared: bool,
     /// Its latest request at each node that it has used.
@@ -125,6 +186,11 @@ pub struct GatewayName {
 }
 
 impl GatewayView {
+    /// Whether it reaches a node of `domain`, perhaps only through a load balancer or a virtual address.
+    pub fn can_reach(&self, domain: &FaultDomain) -> bool {
+        self.seen_in(domain).is_some() || self.reaches.iter().any(|it| domain.nodes.contains(it))
+    }
+
     /// Its latest request in `domain`.
     pub fn seen_in(&self, domain: &FaultDomain) -> Option<&SightingView> {
         self.seen
@@ -162,17 +228,17 @@ impl StrandedGateways {
 
 impl fmt::Display for StrandedGateways {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let named = self.gateways.iter().take(NAMED_MAX);
-        let mut names: Vec<_> =
-            named.map(|it| format!("{} ({})", it.application, it.address)).collect();
-        if self.count > names.len() {
-            names.push(format!("{} more", self.count - names.len()));
-        }
-        write!(
-            f,
-            "{} {}",
-            if self.count == 1 { "gateway" } else { "gateways" },
-            listed(names, "and")
-        )
+        let names = self.gateways.iter().map(|it| format!("{} ({})", it.application, it.address));
+        let noun = if self.count == 1 { "gateway" } else { "gateways" };
+        write!(f, "{noun} {}", first_named(names, self.count))
     }
+}
+
+/// Names the first few of `count` gateways, and counts the others.
+pub(crate) fn first_named(names: impl Iterator<Item = String>, count: usize) -> String {
+    let mut names: Vec<_> = names.take(NAMED_MAX).collect();
+    if count > names.len() {
+        names.push(format!("{} more", count - names.len()));
+    }
+    listed(names, "and")
 }

@@ -174,6 +174,9 @@ pub struct LatestRequests {
     /// Who still uses the previous secret, while that is valid.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub previous_secret_senders: Vec<SecretSender>,
+    /// The gateways that may still have it, because they have sent no request since the rotation.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unconfirmed_secret_senders: Vec<SecretSender>,
 }
 
 /// A gateway or server that sends an application's requests.
@@ -181,8 +184,46 @@ pub struct LatestRequests {
 pub struct SecretSender {
     /// Its address.
     pub from: String,
-    /// When it has last sent a request.
+    /// The NAS-Identifier of a gateway.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// When it has last sent a request. For a gateway, this may be up to a day too early.
     pub time: String,
+}
+
+impl SecretSender {
+    /// Its address, with its name if it has one.
+    pub fn label(&self) -> String {
+        match &self.name {
+            Some(name) => format!("{name} ({})", self.from),
+            None => self.from.clone(),
+        }
+    }
+
+    /// Names the first few of `senders`, and counts the others.
+    pub fn listed(senders: &[Self]) -> String {
+        crate::gateway::redundancy::first_named(senders.iter().map(Self::label), senders.len())
+    }
+
+    /// Whom the end of a previous secret cuts off, in sentences. `None`: nobody, as far as the nodes know.
+    pub fn warning(previous: &[Self], unconfirmed: &[Self]) -> Option<String> {
+        let mut sentences = Vec::new();
+        if !previous.is_empty() {
+            sentences.push(format!("The previous secret is still used by {}.", Self::listed(previous)));
+        }
+        if !unconfirmed.is_empty() {
+            let quiet = Self::listed(unconfirmed);
+            sentences.push(format!("The new secret has not been used yet by {quiet}."));
+        }
+        (!sentences.is_empty()).then(|| sentences.join(" "))
+    }
+}
+
+impl LatestRequests {
+    /// Whom the end of the previous secret cuts off, in sentences.
+    pub fn previous_secret_warning(&self) -> Option<String> {
+        SecretSender::warning(&self.previous_secret_senders, &self.unconfirmed_secret_senders)
+    }
 }
 
 /// A request that was dropped, is not decided yet, or has taken long.

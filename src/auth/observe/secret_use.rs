@@ -1,6 +1,7 @@
 //! Which of its two secrets each sender uses, while an application's secret is being replaced.
 //!
-//! Only this node's memory has it. A sender that keeps sending is known again soon after a restart.
+//! Only this node's memory has it. A sender that keeps sending is known again soon after a restart. The state
+//! knows more about RADIUS gateways, but only seconds later, and nothing about OpenID Connect applications.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -52,7 +52,7 @@ impl<L: Listener<Stream = TcpStream>> Listener for BalancedListener<L> {
             let balancers = self.balancers.clone();
             if !balancers.contains(peer.ip()) {
                 let unlisted = Some((balancers, peer.ip()));
-                return Ok((Connection { stream, hides_sender: false, unlisted }, peer));
+                return Ok((Connection { unlisted, ..stream.into() }, peer));
             }
             if self.waiting.len() < WAITING_MAX {
                 self.waiting.push(Box::pin(open(stream, peer, balancers)));
@@ -74,7 +74,9 @@ async fn open(
     let read = tokio::time::timeout(HEADER_TIMEOUT, read_source(&mut stream)).await;
     match read.unwrap_or(Err(Some(HeaderFault::Missing))) {
         Ok(source) => {
-            let connection = Connection { stream, hides_sender: source.is_none(), unlisted: None };
+            let balancer = Some(peer.ip().to_canonical());
+            let connection =
+                Connection { stream, hides_sender: source.is_none(), balancer, unlisted: None };
             Some((connection, source.unwrap_or(peer)))
         }
         Err(fault) => {
@@ -104,6 +106,7 @@ async fn read_source(stream: &mut TcpStream) -> Result<Option<SocketAddr>, Optio
 pub struct Connection {
     stream: TcpStream,
     hides_sender: bool,
+    balancer: Option<IpAddr>,
     /// The peer, if it is no balancer, until its first bytes are read. If these are a header, the
     /// administrator must hear that, and not that some handshake has failed.
     unlisted: Option<(Balancers, IpAddr)>,
@@ -115,6 +118,16 @@ impl Connection {
         self.hides_sender
     }
 
+    /// The load balancer that has made it.
+    pub fn balancer(&self) -> Option<IpAddr> {
+        self.balancer
+    }
+
+    /// The address of this host that it was made to.
+    pub fn destination(&self) -> Option<IpAddr> {
+        self.stream.local_addr().ok().map(|address| address.ip())
+    }
+
     /// Waits until the other end sends or leaves. True if it leaves, as a health check does.
     pub async fn ends_unused(&self) -> bool {
         matches!(self.stream.peek(&mut [0]).await, Ok(0) | Err(_))
@@ -124,7 +137,7 @@ impl Connection {
 /// A connection at a port that knows nothing of balancers.
 impl From<TcpStream> for Connection {
     fn from(stream: TcpStream) -> Self {
-        Self { stream, hides_sender: false, unlisted: None }
+        Self { stream, hides_sender: false, balancer: None, unlisted: None }
     }
 }
 

@@ -18,6 +18,7 @@ use watchword_core::client::{
     Client, ClientCertificate, ClientKind, ClientList, ClientPolicy, RadiusClient, RadsecClient,
     Requirement,
 };
+use watchword_core::fingerprint::SecretFingerprint;
 use watchword_core::id::ClientId;
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
@@ -44,6 +45,10 @@ pub struct KnownClient {
     pub secret: Arc<Secret>,
     /// The secret before, and the time until which it counts.
     pub previous_secret: Option<(Arc<Secret>, Timestamp)>,
+    /// What the state calls `secret`.
+    pub fingerprint: Option<SecretFingerprint>,
+    /// What it calls `previous_secret`.
+    pub previous_fingerprint: Option<SecretFingerprint>,
     /// How long it waits for an answer.
     pub timeout: Duration,
     /// How many requests it may send in a second.
@@ -76,6 +81,8 @@ impl KnownClient {
             reply_policy: client.kind.reply().cloned().unwrap_or_default(),
             secret,
             previous_secret: None,
+            fingerprint: None,
+            previous_fingerprint: None,
             timeout: Duration::from_millis(client.pace.timeout_ms),
             rate: client.pace.rate_per_second,
             requirements: None,
@@ -85,8 +92,11 @@ impl KnownClient {
     }
 
     fn by_secret(id: ClientId, client: &Client, radius: &RadiusClient, secrets: Secrets) -> Self {
+        let previous = radius.previous_secret.as_ref();
         Self {
             previous_secret: secrets.previous,
+            fingerprint: radius.secret.fingerprint(),
+            previous_fingerprint: previous.and_then(|it| it.secret.fingerprint()),
             requirements: Some(SignatureRequirements {
                 message_authenticator: radius.require_message_authenticator,
                 limit_proxy_state: radius.limit_proxy_state,
@@ -400,6 +410,8 @@ mod tests {
             policy: ClientPolicy::new(FirstFactor::None),
             secret: Arc::new(Secret::new(b"secret").expect("not empty")),
             previous_secret: None,
+            fingerprint: None,
+            previous_fingerprint: None,
             rate: None,
             timeout: Duration::from_secs(1),
             requirements: None,

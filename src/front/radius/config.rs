@@ -1,6 +1,6 @@
 //! The sections `[radius]` and `[radsec]` of the node's file.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -25,6 +25,8 @@ pub struct RadiusConfig {
     pub duplicate_window: Duration,
     /// Load balancers that name the sender with the PROXY protocol.
     pub proxy_protocol_from: BalancerRanges,
+    /// IP addresses that move to this node when another fails. No packet shows that an address is virtual.
+    pub virtual_addresses: Vec<IpAddr>,
 }
 
 impl Default for RadiusConfig {
@@ -35,6 +37,7 @@ impl Default for RadiusConfig {
             in_flight_max: 4_096,
             duplicate_window: Duration::from_secs(30),
             proxy_protocol_from: BalancerRanges::default(),
+            virtual_addresses: Vec::new(),
         }
     }
 }

@@ -54,6 +54,8 @@ pub enum DropCause {
     LateRound,
     /// A failover drill has silenced this node.
     Drill,
+    /// An administrator has blocked its gateway.
+    Blocked,
 }
 
 impl DropCause {
@@ -79,6 +81,7 @@ impl DropCause {
             Self::NotForwarded => "not_passed_on",
             Self::LateRound => "late_eap_round",
             Self::Drill => "drill",
+            Self::Blocked => "gateway_blocked",
             Self::ReplyTooLong => "reply_too_long",
         }
     }
@@ -109,6 +112,7 @@ impl DropCause {
             | Self::NotForwarded
             | Self::LateRound
             | Self::Drill
+            | Self::Blocked
             | Self::ReplyTooLong => None,
         }
     }

@@ -15,22 +15,24 @@
 //! The receiving task does everything before the authentication at once. This needs no log entry.
 //! Each dropped packet is counted under its cause.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 use watchword_core::client::RadiusCapabilities;
-use watchword_core::gateway::RadiusGateway;
+use watchword_core::gateway::GatewayReport;
 use watchword_core::id::ClientId;
 use watchword_core::login::attempt::Acceptance;
 
+use super::accounting_record;
 use super::authenticity::{RadsecSession, SenderProof, check_authentic};
 use super::client::{ClientTable, KnownClient};
 use super::drop_cause::DropCause;
 use super::duplicate::{CacheLimits, CacheLookup, DuplicateCache, InFlight, RequestKey};
 use super::eap::{EapFront, Round};
+use super::gateway::Origin;
 use super::reject_cause::RejectCause;
 use super::translate::{
     BuildReplyError, build_reply, gateway_mark, is_empty_answer, read_request, refuse, request_id,
@@ -64,6 +66,7 @@ pub struct RadiusHandler {
     logins: Logins,
     observations: Arc<Observations>,
     sessions: DatagramSessions,
+    virtual_addresses: Vec<IpAddr>,
     clients: ClientTable,
     duplicates: DuplicateCache,
     rates: RateLimiter<ClientId>,
@@ -78,7 +81,7 @@ pub struct RadiusHandler {
 pub struct CheckedRequest {
     client: Arc<KnownClient>,
     datagram: Box<[u8]>,
-    source: SocketAddr,
+    origin: Origin,
     service: Service,
     is_eap_round: bool,
     proof: SenderProof,
@@ -150,7 +153,13 @@ impl RadiusHandler {
     /// The front of one node.
     pub fn new(logins: Logins, keys: Arc<Keyring>, config: &RadiusConfig) -> Self {
         let keep_ms = u64::try_from(config.duplicate_window.as_millis()).unwrap_or(u64::MAX);
+        let virtual_addresses: Vec<_> =
+            config.virtual_addresses.iter().map(IpAddr::to_canonical).collect();
+        for &address in &virtual_addresses {
+            logins.observations.gateways.requests.note_route(address);
+        }
         Self {
+            virtual_addresses,
             sessions: DatagramSessions::new(
                 logins.observations.balancers("radius", &config.proxy_protocol_from),
             ),
@@ -180,9 +189,15 @@ impl RadiusHandler {
         self.in_flight_max.store(most, Ordering::Relaxed);
     }
 
-    /// Takes in one datagram that arrived from `peer` at `endpoint`. The reply goes to `peer`, also
-    /// if that is a load balancer.
-    pub fn receive(&self, datagram: &[u8], peer: SocketAddr, endpoint: Endpoint) -> Disposition {
+    /// Takes in one datagram that `peer` has sent to `endpoint` at the address `destination`. The reply
+    /// goes to `peer`, also if that is a load balancer.
+    pub fn receive(
+        &self,
+        datagram: &[u8],
+        peer: SocketAddr,
+        destination: IpAddr,
+        endpoint: Endpoint,
+    ) -> Disposition {
         self.counters.requests.increment(1);
         let sent = match self.sessions.read(endpoint.number, peer, datagram, clock::monotonic()) {
             Ok(Datagram::From(source, payload)) => Ok((source, payload)),
@@ -193,10 +208,14 @@ impl RadiusHandler {
             Err(fault) => Err(fault),
         };
         let (cause, source) = match sent {
-            Ok((source, payload)) => match self.try_receive(payload, source, peer, endpoint) {
-                Ok(received) => return received,
-                Err(cause) => (cause, source),
-            },
+            Ok((source, payload)) => {
+                let balancer = (source != peer).then(|| peer.ip().to_canonical());
+                let origin = Origin { source, via: balancer.or(self.as_virtual(destination)) };
+                match self.try_receive(payload, origin, peer, endpoint) {
+                    Ok(received) => return received,
+                    Err(cause) => (cause, source),
+                }
+            }
             Err(fault) => {
                 self.sessions.balancers().report(peer.ip(), fault);
                 (DropCause::ProxyHeader(fault), peer)
@@ -204,6 +223,16 @@ impl RadiusHandler {
         };
         self.report_drop(cause, source);
         Disposition::Dropped
+    }
+
+    /// `destination`, if it is one of the node's virtual IP addresses.
+    pub(super) fn as_virtual(&self, destination: IpAddr) -> Option<IpAddr> {
+        Some(destination.to_canonical()).filter(|it| self.virtual_addresses.contains(it))
+    }
+
+    /// Notes that `balancer` checks this node, and so would send gateways here.
+    pub(super) fn note_health_check(&self, balancer: IpAddr) {
+        self.observations.gateways.requests.note_route(balancer);
     }
 
     /// Counts a datagram that is dropped unread, because it has waited too long.
@@ -232,12 +261,14 @@ impl RadiusHandler {
     fn try_receive(
         &self,
         datagram: &[u8],
-        source: SocketAddr,
+        origin: Origin,
         peer: SocketAddr,
         endpoint: Endpoint,
     ) -> Result<Disposition, DropCause> {
+        let source = origin.source;
         let packet = Packet::parse(datagram)?;
         let client = self.find_client(&packet, source)?;
+        self.check_not_blocked(&client, source)?;
         let capabilities = || self.capabilities(&client, source);
         let proof = check_authentic(&packet, &client, capabilities)?;
         if let Some((_, until)) = client.previous_secret
@@ -247,8 +278,8 @@ impl RadiusHandler {
             self.observations.secret_uses.note(client.id, until, from, secret);
         }
         if packet.code == Code::StatusServer {
-            let gateway = gateway::gateway(&client, source);
-            return self.answer_status(&packet, &proof.secret, endpoint.service, gateway);
+            let report = gateway::report(&packet, &client, &proof, origin);
+            return self.answer_status(&packet, &proof.secret, endpoint.service, report);
         }
         if Service::of_code(packet.code) != Some(endpoint.service) {
             return Err(DropCause::UnsupportedCode);
@@ -256,7 +287,15 @@ impl RadiusHandler {
         if self.is_proxy_loop(&packet) {
             return Err(DropCause::ProxyLoop);
         }
-        self.admit(packet, client, source, proof, Some((endpoint.number, peer)))
+        self.admit(packet, client, origin, proof, Some((endpoint.number, peer)))
+    }
+
+    fn check_not_blocked(&self, client: &KnownClient, source: SocketAddr) -> Result<(), DropCause> {
+        let gateway = gateway::gateway(client, source);
+        if self.logins.look(|state| state.gateways().blocks.has(gateway)) {
+            return Err(DropCause::Blocked);
+        }
+        Ok(())
     }
 
     fn find_client(
@@ -280,20 +319,20 @@ impl RadiusHandler {
         found
     }
 
-    /// Takes in one packet that arrived from `source` by a connection.
+    /// Takes in one packet that arrived by a connection.
     ///
     /// # Errors
     /// When the connection must end, because the sender does not speak RADIUS or does not know the
     /// secret (RFC 6613 section 2.6.4).
-    pub fn receive_tls(
+    pub(super) fn receive_tls(
         &self,
         session: &RadsecSession,
         bytes: &[u8],
-        source: SocketAddr,
+        origin: Origin,
     ) -> Result<Disposition, DropCause> {
         self.counters.requests.increment(1);
-        self.try_receive_tls(session, bytes, source).or_else(|cause| {
-            self.report_drop(cause, source);
+        self.try_receive_tls(session, bytes, origin).or_else(|cause| {
+            self.report_drop(cause, origin.source);
             if cause.ends_connection() { Err(cause) } else { Ok(Disposition::Dropped) }
         })
     }
@@ -302,21 +341,23 @@ impl RadiusHandler {
         &self,
         session: &RadsecSession,
         bytes: &[u8],
-        source: SocketAddr,
+        origin: Origin,
     ) -> Result<Disposition, DropCause> {
+        let source = origin.source;
         let packet = Packet::parse(bytes)?;
+        self.check_not_blocked(&session.client, source)?;
         let proof = session.check(&packet)?;
         if packet.code == Code::StatusServer {
             // This port has both services. A node that cannot commit cannot serve logins, so it
             // must not answer.
-            let gateway = gateway::gateway(&session.client, source);
-            return self.answer_status(&packet, &proof.secret, Service::Authentication, gateway);
+            let report = gateway::report(&packet, &session.client, &proof, origin);
+            return self.answer_status(&packet, &proof.secret, Service::Authentication, report);
         }
         if self.is_proxy_loop(&packet) {
             return Err(DropCause::ProxyLoop);
         }
         let path = (!session.secret.is_of_version_1_1()).then_some((CONNECTIONS, source));
-        self.admit(packet, session.client.clone(), source, proof, path)
+        self.admit(packet, session.client.clone(), origin, proof, path)
     }
 
     /// Accepts an authentic request for processing, if it is no copy of one that came by the same
@@ -328,13 +369,13 @@ impl RadiusHandler {
         &self,
         packet: Packet<'_>,
         client: Arc<KnownClient>,
-        source: SocketAddr,
+        origin: Origin,
         proof: SenderProof,
         path: Option<(u16, SocketAddr)>,
     ) -> Result<Disposition, DropCause> {
         let service = Service::of_code(packet.code).ok_or(DropCause::UnsupportedCode)?;
         let received = clock::monotonic();
-        let key = path.map(|path| RequestKey::new(path, (client.id, source), &packet));
+        let key = path.map(|path| RequestKey::new(path, (client.id, origin.source), &packet));
         let token = match key.map(|key| self.duplicates.begin(&key, clock::in_ms(received))) {
             None => None,
             Some(CacheLookup::New(token)) => Some(token),
@@ -349,7 +390,10 @@ impl RadiusHandler {
             Some(CacheLookup::Full) => return Err(DropCause::Overload),
         };
         if service == Service::Authentication {
-            self.observe(&packet, &client, &proof, source)?;
+            self.observe(&packet, &client, &proof, origin)?;
+        } else if client.previous_secret.is_some() {
+            let report = gateway::report(&packet, &client, &proof, origin);
+            self.observations.gateways.requests.note(report);
         }
         // Copies do not count for the rate. Otherwise a client that repeats its requests because it
         // gets no reply would never get one.
@@ -377,7 +421,7 @@ impl RadiusHandler {
             is_eap_round: EapFront::ends(&client, &packet),
             client,
             datagram,
-            source,
+            origin,
             service,
             proof,
             token,
@@ -392,15 +436,15 @@ impl RadiusHandler {
         packet: &Packet<'_>,
         client: &KnownClient,
         proof: &SenderProof,
-        source: SocketAddr,
+        origin: Origin,
     ) -> Result<(), DropCause> {
         let monitor = &self.observations.gateways;
         if proof.is_protected {
-            monitor.requests.note(gateway::gateway(client, source));
+            monitor.requests.note(gateway::report(packet, client, proof, origin));
         }
         let first_request = || {
             let id = request_id(packet, client.id, proof.connection);
-            gateway::first_request(packet, id, client, source)
+            gateway::first_request(packet, id, client, origin.source)
         };
         let begins_sign_in = packet.first(AttributeType::STATE).is_none();
         if begins_sign_in && monitor.drill.ignores(first_request) {
@@ -447,16 +491,19 @@ impl RadiusHandler {
         packet: &Packet<'_>,
         secret: &Secret,
         service: Service,
-        gateway: RadiusGateway,
+        report: GatewayReport,
     ) -> Result<Disposition, DropCause> {
         if service == Service::Authentication {
-            self.observations.gateways.requests.note(gateway);
+            let gateway = report.gateway;
+            self.observations.gateways.requests.note(report);
             if self.observations.gateways.drill.ignores_status(gateway) {
                 return Err(DropCause::Drill);
             }
         }
         let code = match service {
-            Service::Authentication if !self.logins.decider.serves() => {
+            Service::Authentication
+                if !self.logins.decider.serves() || self.logins.directories.steps_back().is_some() =>
+            {
                 return Err(DropCause::NotReady);
             }
             Service::Authentication => Code::AccessAccept,
@@ -470,7 +517,9 @@ impl RadiusHandler {
 
     /// Processes a request and builds the reply. `None`: the client gets no reply.
     pub async fn answer(&self, checked: CheckedRequest) -> Option<Arc<[u8]>> {
-        let (source, received) = (checked.source, checked.received);
+        let source = checked.origin.source;
+        let received = checked.received;
+        let client = checked.client.clone();
         let reply = match checked.service {
             Service::Authentication => self.try_answer(checked).await,
             // In a box, so that logins do not carry its size.
@@ -478,6 +527,8 @@ impl RadiusHandler {
         };
         self.counters.in_flight.decrement(1);
         self.counters.seconds.record(clock::monotonic().saturating_sub(received));
+        // The request may have waited for its user while its gateway was blocked.
+        let reply = self.check_not_blocked(&client, source).and(reply);
         reply.map_err(|cause| self.report_drop(cause, source)).ok()
     }
 
@@ -488,7 +539,8 @@ impl RadiusHandler {
     }
 
     async fn try_answer(&self, checked: CheckedRequest) -> Result<Arc<[u8]>, DropCause> {
-        let CheckedRequest { client, datagram, source, proof, token, received, .. } = checked;
+        let CheckedRequest { client, datagram, origin, proof, token, received, .. } = checked;
+        let source = origin.source;
         let packet = Packet::parse(&datagram)?;
         let mut buffer = Vec::new();
         let built = if checked.is_eap_round {
@@ -516,7 +568,8 @@ impl RadiusHandler {
                     }
                     // An unsigned request proves its gateway only by a right password.
                     if !proof.is_protected && code_of(&outcome) != Code::AccessReject {
-                        self.observations.gateways.requests.note(gateway::gateway(&client, source));
+                        let report = gateway::report(&packet, &client, &proof, origin);
+                        self.observations.gateways.requests.note(report);
                     }
                     let built = build_reply(&mut buffer, &outcome, &packet, &proof.secret);
                     check_built(built, &client)?.map(|()| {
@@ -557,7 +610,8 @@ impl RadiusHandler {
     /// Passes on a client's report about a session. The client gets a reply only when that has
     /// succeeded (RFC 2866 section 2.2).
     async fn try_account(&self, checked: CheckedRequest) -> Result<Arc<[u8]>, DropCause> {
-        let CheckedRequest { client, datagram, source, proof, token, .. } = checked;
+        let CheckedRequest { client, datagram, origin, proof, token, .. } = checked;
+        let source = origin.source;
         let packet = Packet::parse(&datagram)?;
         if let Some(report) = gateway::accounting_report(&packet, &client, source) {
             self.observations
@@ -586,6 +640,11 @@ impl RadiusHandler {
         let reply: Arc<[u8]> = Arc::from(reply);
         cache_reply(token, &reply);
         let status = packet.first_u32(AttributeType::ACCT_STATUS_TYPE).map_or("none", status_name);
+        let feed = &self.observations.gateways.feed;
+        if feed.is_enabled() {
+            let gateway = gateway::identity(&packet, &proof, source);
+            feed.push(accounting_record::read(&packet, &datagram, &client, gateway, status));
+        }
         counter!(names::RADIUS_ACCOUNTING, "status" => status, "handled" => handled).increment(1);
         tracing::debug!(client = %client.name, status, handled, "accounting");
         Ok(reply)

@@ -35,6 +35,7 @@ use watchword_radius::stream::{PROTOCOLS, StreamError, VERSION_1_1, read_packet,
 
 use super::authenticity::{ConnectionId, RadsecSession};
 use super::client::{ClientTable, UnknownClientError};
+use super::gateway::Origin;
 use super::handler::{Disposition, RadiusHandler};
 use crate::metrics as names;
 
@@ -165,6 +166,10 @@ impl RadsecServer {
         connection: IncomingConnection<Connection>,
     ) -> Result<(), ConnectionError> {
         let IncomingConnection { stream, source, slot } = connection;
+        if stream.balancer() == Some(source.ip().to_canonical()) {
+            self.handler.note_health_check(source.ip());
+        }
+        let via = stream.balancer().or_else(|| self.handler.as_virtual(stream.destination()?));
         let handshake = tokio::time::timeout(TIMEOUT, async {
             match stream.ends_unused().await {
                 true => Ok(None),
@@ -180,7 +185,7 @@ impl RadsecServer {
         let Some(tls) = tls else { return Ok(()) };
         drop(slot);
         let _room = self.room.try_acquire().map_err(|_| ConnectionError::TooMany)?;
-        let caller = RadsecPeer::new(&tls, source)?;
+        let caller = RadsecPeer::new(&tls, Origin { source, via })?;
         let (reader, writer) = tokio::io::split(tls);
         let (replies, queue) = mpsc::channel(REPLIES_MAX);
         let gone = CancellationToken::new();
@@ -211,10 +216,11 @@ impl RadsecServer {
     ) -> Result<(), ConnectionError> {
         // If too many replies wait, the client does not read them, and further ones are dropped.
         let send = |replies: &mpsc::Sender<_>, reply| drop(replies.try_send(reply));
-        let (mut packet, source) = (Vec::new(), caller.source);
+        let mut packet = Vec::new();
+        let origin = caller.origin;
         while read_packet(&mut reader, &mut packet).await? {
             let session = caller.session(self.handler.clients())?;
-            let received = self.handler.receive_tls(session, &packet, source);
+            let received = self.handler.receive_tls(session, &packet, origin);
             match received.map_err(|cause| ConnectionError::Packet(cause.name()))? {
                 Disposition::Dropped => {}
                 Disposition::Answer(reply) => send(&replies, reply),
@@ -237,13 +243,13 @@ struct RadsecPeer {
     shown: Vec<CertificateDer<'static>>,
     secret: Arc<Secret>,
     mark: ConnectionId,
-    source: SocketAddr,
+    origin: Origin,
     /// The result of the latest check: the revision of the clients, the time, and the session.
     known: Option<(Option<u64>, Duration, RadsecSession)>,
 }
 
 impl RadsecPeer {
-    fn new(tls: &TlsStream<Connection>, source: SocketAddr) -> Result<Self, ConnectionError> {
+    fn new(tls: &TlsStream<Connection>, origin: Origin) -> Result<Self, ConnectionError> {
         let (_, connection) = tls.get_ref();
         let secret = match connection.alpn_protocol() {
             Some(VERSION_1_1)
@@ -256,7 +262,7 @@ impl RadsecPeer {
         };
         let shown = connection.peer_certificates().unwrap_or_default().to_vec();
         let (secret, mark) = (Arc::new(secret), random::bytes()?);
-        Ok(Self { shown, secret, mark, source, known: None })
+        Ok(Self { shown, secret, mark, origin, known: None })
     }
 
     /// The client to which the certificate belongs now.
@@ -273,7 +279,7 @@ impl RadsecPeer {
             None => {
                 let client = clients.find_by_certificate(&self.shown)?;
                 let version = if self.secret.is_of_version_1_1() { "1.1" } else { "1.0" };
-                tracing::debug!(client = %client.name, source = %self.source, version, "client identified by its certificate");
+                tracing::debug!(client = %client.name, source = %self.origin.source, version, "client identified by its certificate");
                 let (secret, mark) = (self.secret.clone(), self.mark);
                 (revision, now, RadsecSession { client, secret, mark })
             }

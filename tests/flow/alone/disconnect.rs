@@ -1,4 +1,4 @@
-//! A session that a deputy has opened in offline mode.
+//! Gateways and their sessions in offline mode.
 
 use std::time::Duration;
 
@@ -21,5 +21,18 @@ fn user_who_was_blocked_during_the_cut_is_disconnected_after_it() {
         let senders: Vec<_> =
             branch.head.disconnect_ports().take().iter().map(|request| request.node).collect();
         assert_eq!(senders, [branch.deputy.number()]);
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn gateway_that_was_blocked_before_the_cut_gets_no_offline_sign_in() {
+    flow_with_deputy(async |branch| {
+        let address = branch.branch_vpn.address().to_owned();
+        branch.head.perform(api::BlockGateway { application: "vpn".to_owned(), address }).await.done();
+        branch.head.settle().await;
+        branch.cut().await;
+        assert_eq!(branch.at_branch(branch.odd().await).await, None);
+        assert_ne!(branch.deputy.dropped("gateway_blocked"), 0);
     });
 }

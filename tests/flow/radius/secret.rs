@@ -15,6 +15,8 @@ async fn rotate(at: &Scene) -> Result<String, String> {
 }
 
 async fn behind(at: &Scene) -> Vec<String> {
+    // The nodes report gateways in batches.
+    at.wait(std::time::Duration::from_secs(3)).await;
     let latest = json!(at.perform(api::ShowLatestRequests { name: "vpn".to_owned() }).await.done());
     let senders = latest["previous_secret_senders"].as_array().into_iter().flatten();
     senders.map(|one| one["from"].as_str().expect("an address").to_owned()).collect()

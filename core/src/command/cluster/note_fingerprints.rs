@@ -29,11 +29,13 @@ pub struct FingerprintedSecret {
 }
 
 impl Apply for NoteFingerprints {
-    fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         check_count(self.items.len(), RESEALED_MAX, Countable::Reseals)?;
         for &FingerprintedSecret { secret, ref seal, fingerprint } in &self.items {
             if let Secret::ClientSecret(id) | Secret::PreviousClientSecret(id) = secret {
                 state.mark_client_secret(id, seal, fingerprint);
+                // The RADIUS front reports secrets by their fingerprints.
+                state.clients_revision = at.index;
             } else if let Secret::DeviceKey(id) = secret
                 && state.secret(secret) == Some(seal)
             {

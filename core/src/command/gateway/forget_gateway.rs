@@ -33,7 +33,12 @@ impl Audited for ForgetGateway {
     }
 
     fn subject(&self, state: &State) -> Subject {
-        let RadiusGateway { client, address } = self.0;
-        Subject::new(&format!("{} ({address})", client_name(state, client)), Target::None)
+        gateway_subject(state, self.0)
     }
+}
+
+/// What the audit log calls a gateway.
+pub(super) fn gateway_subject(state: &State, gateway: RadiusGateway) -> Subject {
+    let RadiusGateway { client, address } = gateway;
+    Subject::new(&format!("{} ({address})", client_name(state, client)), Target::None)
 }

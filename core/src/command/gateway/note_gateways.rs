@@ -5,7 +5,8 @@ use crate::gateway::{RadiusGateway, Sighting};
 use crate::node::NodeId;
 use crate::state::State;
 
-/// Records that these gateways have just sent requests to a node.
+/// Records that these gateways have just sent requests to a node. From feature level 6 on, nodes send
+/// [`ReportGateways`](crate::command::ReportGateways) instead.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NoteGateways {
     /// The node.
@@ -19,7 +20,8 @@ impl Apply for NoteGateways {
         state.gateways.coverage.sweep(at.now);
         for &gateway in &self.gateways {
             if state.has_gateway(gateway) {
-                state.gateways.coverage.note(gateway, Sighting { node: self.node, time: at.now });
+                let sighting = Sighting { node: self.node, time: at.now, via: None };
+                state.gateways.coverage.note(gateway, sighting);
             }
         }
         Ok(())

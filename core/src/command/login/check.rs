@@ -275,7 +275,9 @@ pub(in crate::command) enum Examinable<'a> {
 
 /// Whether the finding about a request counts in the current state.
 pub(super) fn examinable<'a>(state: &'a State, at: Moment, command: &LoginClaim) -> Examinable<'a> {
-    if !state.decides_for(command.asker, command.user) {
+    if !state.decides_for(command.asker, command.user)
+        || state.blocks_sender(command.asker, command.gateway.as_deref())
+    {
         return Examinable::Stale;
     }
     let policy = match command.asker {

@@ -3,6 +3,7 @@
 mod accounting_order;
 mod coverage;
 mod drill;
+mod report;
 mod session;
 
 use std::net::{IpAddr, Ipv4Addr};

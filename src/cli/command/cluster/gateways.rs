@@ -1,23 +1,32 @@
-//! `gateway …`: which nodes each RADIUS gateway uses, and the disconnects that are not done.
+//! `gateway …`: which nodes and secret each RADIUS gateway uses, blocks, and the disconnects that are not done.
 
 use clap::{Args, Subcommand};
 use watchword_api::{
-    ApproveDisconnects, DisconnectReview, DismissDisconnects, ForgetGateway, GatewayQuery,
-    GatewaysView, ListDisconnects, ListGateways, quoted,
+    ApproveDisconnects, BlockGateway, DisconnectReview, DismissDisconnects, FaultDomain,
+    ForgetGateway, GATEWAY_BLOCK_ADVICE, GatewayQuery, GatewaySecret, GatewayView, GatewaysView,
+    ListDisconnects, ListGateways, UnblockGateway, quoted,
 };
 
 use crate::client::connection::Connection;
 use crate::command::users::user::connections;
 use crate::terminal::confirm::YesArgs;
 use crate::terminal::output::{FormatArgs, Listing, counted, print_line, print_note, table};
+use crate::terminal::value_parser::words;
 use crate::{Done, Failure, NodeArgs};
 
 #[derive(Subcommand)]
 pub enum GatewayCommand {
-    /// List gateways with their last request at each site or node
+    /// List gateways with their name, secret and last request at each site or node
     List(ListArgs),
+    /// Drop all requests from one IP address of an application
+    #[command(after_help = "Example:\n  watchword gateway block switches 10.0.0.17")]
+    Block(GatewayArgs),
+    /// Accept the requests of a blocked gateway again
+    #[command(after_help = "Example:\n  watchword gateway unblock switches 10.0.0.17")]
+    Unblock(GatewayArgs),
     /// Remove a retired or reconfigured gateway from the list
-    Forget(ForgetArgs),
+    #[command(after_help = "Example:\n  watchword gateway forget vpn 10.0.0.21")]
+    Forget(GatewayArgs),
     /// List disconnects that await approval, are in progress or failed
     Disconnects(DisconnectsArgs),
     /// Approve a mass disconnect
@@ -36,6 +45,12 @@ pub struct ListArgs {
     /// Show only the gateways of this application
     #[arg(long, value_name = "NAME")]
     application: Option<String>,
+    /// Show only gateways whose name contains this text, or that have this IP address
+    #[arg(long, value_name = "TEXT")]
+    search: Option<String>,
+    /// Show only gateways with this shared secret; unknown means no request since the rotation
+    #[arg(long, value_parser = words::<GatewaySecret>(&["current", "previous", "unknown", "invalid"]))]
+    secret: Option<GatewaySecret>,
     #[command(flatten)]
     node: NodeArgs,
     #[command(flatten)]
@@ -43,8 +58,7 @@ pub struct ListArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword gateway forget vpn 10.0.0.21")]
-pub struct ForgetArgs {
+pub struct GatewayArgs {
     /// Application name
     application: String,
     /// IP address of the gateway
@@ -75,7 +89,18 @@ pub struct ReviewArgs {
 pub fn run(command: GatewayCommand) -> Done {
     match command {
         GatewayCommand::List(args) => list(args),
-        GatewayCommand::Forget(ForgetArgs { application, address, node }) => {
+        GatewayCommand::Block(GatewayArgs { application, address, node }) => {
+            node.call(BlockGateway { application: application.clone(), address: address.clone() })?;
+            print_line(&format!("gateway {address} of {application} blocked"))?;
+            print_note(GATEWAY_BLOCK_ADVICE);
+            Ok(())
+        }
+        GatewayCommand::Unblock(GatewayArgs { application, address, node }) => {
+            let news = format!("gateway {address} of {application} unblocked");
+            node.call(UnblockGateway { application, address })?;
+            print_line(&news)
+        }
+        GatewayCommand::Forget(GatewayArgs { application, address, node }) => {
             node.call(ForgetGateway { application, address: address.clone() })?;
             print_line(&format!(
                 "gateway {address} removed; it is listed again when it sends a request"
@@ -98,8 +123,9 @@ pub fn run(command: GatewayCommand) -> Done {
 }
 
 fn list(args: ListArgs) -> Done {
-    let listed =
-        args.node.call(ListGateways { query: GatewayQuery { application: args.application } })?;
+    let query =
+        GatewayQuery { application: args.application, search: args.search, secret: args.secret };
+    let listed = args.node.call(ListGateways { query })?;
     args.format.print(&listed, coverage)?;
     listed.risks.iter().for_each(|risk| print_note(&risk.warning()));
     if listed.is_full {
@@ -114,24 +140,32 @@ fn coverage(listed: &GatewaysView) -> Listing {
         &["APPLICATION", "GATEWAY"]
             .into_iter()
             .chain(domains)
-            .chain(["LAST DRILL"])
+            .chain(["LAST DRILL", "NAME", "SECRET", "STATUS"])
             .collect::<Vec<_>>(),
     );
     for gateway in &listed.gateways {
         let address =
             format!("{}{}", gateway.address, if gateway.is_shared { " (shared)" } else { "" });
-        let seen = listed
-            .domains
-            .iter()
-            .map(|it| gateway.seen_in(it).map_or("never", |it| &it.time).to_owned());
+        let seen = listed.domains.iter().map(|domain| last_request(gateway, domain));
         let drill = gateway.last_drill.as_ref().map_or_else(
             || "not tested".to_owned(),
             |it| format!("{} (drill {})", it.label(), it.drill),
         );
-        table
-            .add_row([gateway.application.clone(), address].into_iter().chain(seen).chain([drill]));
+        let name = gateway.name.clone().unwrap_or_default();
+        let secret = gateway.secret.map_or("", GatewaySecret::as_str).to_owned();
+        let status = if gateway.is_blocked { "blocked" } else { "allowed" }.to_owned();
+        let first = [gateway.application.clone(), address];
+        table.add_row(first.into_iter().chain(seen).chain([drill, name, secret, status]));
     }
     table
+}
+
+fn last_request(gateway: &GatewayView, domain: &FaultDomain) -> String {
+    match gateway.seen_in(domain) {
+        Some(sighting) => sighting.time.clone(),
+        None if gateway.can_reach(domain) => format!("via {}", gateway.via.join(", ")),
+        None => "never".to_owned(),
+    }
 }
 
 fn disconnects(args: &DisconnectsArgs) -> Done {

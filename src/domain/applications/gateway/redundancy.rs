@@ -10,20 +10,22 @@ use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::gateway::{application_name, named, stranded_without};
 use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{
-    self as api, FaultDomain, GatewayRisk, GatewayView, GatewaysView, SightingView,
+    self as api, FaultDomain, GatewayQuery, GatewayRisk, GatewayView, GatewaysView, SightingView,
     StrandedGateways,
 };
 use watchword_auth::Logins;
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::compiled_here;
 use watchword_core::command::ForgetGateway;
-use watchword_core::gateway::RadiusGateway;
+use watchword_core::gateway::{RadiusGateway, Routes};
 use watchword_core::id::ClientId;
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
+use super::block::gateway_at;
 use super::drill::latest_result;
+use super::secret::{name_of, secret_of};
 use crate::Gateways;
 
 /// A gateway's latest request at one node, as that node tells another.
@@ -38,11 +40,8 @@ pub struct LatestRequest {
 impl Handler<api::ListGateways> for Gateways {
     async fn handle(&self, caller: &Caller, op: api::ListGateways) -> Result<GatewaysView> {
         let state = caller.state_for(api::ListGateways::NEEDS).await?;
-        let only = op
-            .query
-            .application
-            .map(|name| find_client(&state, &name).map(|(id, _)| id))
-            .transpose()?;
+        let application = op.query.application.as_deref();
+        let only = application.map(|name| find_client(&state, name).map(|(id, _)| id)).transpose()?;
         // The log is exact to a day. The nodes know better, as long as they run.
         let asked = state
             .nodes()
@@ -55,9 +54,12 @@ impl Handler<api::ListGateways> for Gateways {
             }
         }
         let now = clock::now().max(state.time());
-        let chosen = state.active_gateways(now).filter(|it| only.is_none_or(|id| id == it.client));
+        let routes = state.gateway_routes();
+        let chosen = listed(&state, now).into_iter().filter(|&gateway| {
+            only.is_none_or(|id| id == gateway.client) && matches(&state, gateway, &op.query, now)
+        });
         let mut gateways: Vec<_> =
-            chosen.map(|gateway| view(&state, gateway, &latest, now)).collect();
+            chosen.map(|gateway| view(&state, &routes, gateway, &latest, now)).collect();
         gateways.sort_by(|one, other| one.application.cmp(&other.application));
         Ok(GatewaysView {
             domains: fault_domains(&state),
@@ -77,9 +79,7 @@ impl Handler<api::ForgetGateway> for Gateways {
     async fn handle(&self, caller: &Caller, op: api::ForgetGateway) -> Result<()> {
         let state = caller.state_for(api::ForgetGateway::NEEDS).await?;
         let (client, _) = find_client(&state, &op.application)?;
-        let address = op.address.parse::<IpAddr>().ok().map(|address| address.to_canonical());
-        let gateway = address.map(|address| RadiusGateway { client, address });
-        let known = gateway.filter(|&gateway| state.gateways().coverage.has(gateway));
+        let known = gateway_at(client, &op.address).filter(|&it| state.gateways().coverage.has(it));
         let gateway = known.ok_or(AdminError::NotFound { what: "gateway", name: op.address })?;
         caller.propose(ForgetGateway(gateway).into()).await
     }
@@ -153,8 +153,27 @@ fn fault_domains(state: &State) -> Vec<FaultDomain> {
     domains
 }
 
+/// The active gateways, and the quiet ones that an administrator must not overlook.
+fn listed(state: &State, now: Timestamp) -> BTreeSet<RadiusGateway> {
+    let gateways = state.gateways();
+    let lagging = gateways.coverage.all().filter(|&it| state.may_need_previous_secret(it, now));
+    let blocked = gateways.blocks.iter().filter(|it| state.client(it.client).is_some());
+    state.active_gateways(now).chain(lagging).chain(blocked).collect()
+}
+
+fn matches(state: &State, gateway: RadiusGateway, query: &GatewayQuery, now: Timestamp) -> bool {
+    let is_found = |text: &str| {
+        let name = state.gateways().coverage.name(gateway).to_lowercase();
+        name.contains(&text.trim().to_lowercase())
+            || gateway_at(gateway.client, text) == Some(gateway)
+    };
+    query.search.as_deref().is_none_or(is_found)
+        && query.secret.is_none_or(|secret| secret_of(state, gateway, now) == Some(secret))
+}
+
 fn view(
     state: &State,
+    routes: &Routes<'_>,
     gateway: RadiusGateway,
     latest: &BTreeMap<(RadiusGateway, NodeId), Timestamp>,
     now: Timestamp,
@@ -169,9 +188,16 @@ fn view(
     });
     let mut seen: Vec<_> = seen.collect();
     seen.sort_by_key(|sighting| sighting.node);
+    let via: BTreeSet<_> = routes.via(gateway).collect();
+    let reaches = routes.nodes_of(gateway).into_iter();
     GatewayView {
         application: application_name(state, gateway.client),
         address: gateway.address.to_string(),
+        name: name_of(state, gateway),
+        secret: secret_of(state, gateway, now),
+        is_blocked: state.gateways().blocks.has(gateway),
+        via: via.iter().map(IpAddr::to_string).collect(),
+        reaches: reaches.filter(|&node| !state.nodes().is_removed(node)).collect(),
         is_shared: state.has_several_devices(gateway.client, gateway.address),
         seen,
         last_drill: latest_result(state, gateway),

@@ -101,7 +101,7 @@ impl UdpListener {
         let spawn = |batch| tasks.spawn(answer_all(handler.clone(), self.socket.clone(), batch));
         let mut batch = Vec::new();
         for (datagram, path) in inbox.drain().flat_map(|it| it.inspect_err(report_unreceived)) {
-            match handler.receive(datagram, path.client, self.endpoint) {
+            match handler.receive(datagram, path.client, path.asked, self.endpoint) {
                 Disposition::Dropped => {}
                 Disposition::Answer(reply) => match self.socket.try_answer((reply, path)) {
                     Err(error) if error.kind() != io::ErrorKind::WouldBlock => {

@@ -52,6 +52,7 @@ class Nodes:
         sections = block("The PROXY protocol", "toml")
         if not proxy_protocol:
             sections = re.sub(r"proxy_protocol_from.*\n", "", sections)
+        sections = sections.replace("[radius]\n", block("keepalived", "toml"))
         certificate = f'certificate_file = "{SCRATCH}/server.pem"\nkey_file = "{SCRATCH}/server.key"\n'
         sections = re.sub(r"\[(radsec|https)]\n", lambda head: head[0] + certificate, sections)
         for name in NODE_NAMES:

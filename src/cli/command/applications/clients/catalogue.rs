@@ -6,13 +6,14 @@ use clap::Args;
 use watchword_api::{
     AddFromCatalogue, CatalogueEntry, CatalogueSpec, ClientProtocol, ClientSetup, ClientType,
     ClientWithSecret, EntraClientChange, LatestRequests, ListCatalogue, OidcClientChange,
-    RenewSecret, RevokePreviousSecret, RevokeSecret, SamlClientChange, ShowLatestRequests, listed,
+    RenewSecret, RevokePreviousSecret, RevokeSecret, SamlClientChange, SecretSender, ShowLatestRequests, listed,
     quoted,
 };
 
 use super::policy::PolicyArgs;
 use super::web::{WebArgs, with_client_id};
 use super::{confirm_risks, view, warn};
+use crate::client::connection::Connection;
 use crate::terminal::confirm::YesArgs;
 use crate::terminal::input::read_text;
 use crate::terminal::output::{
@@ -124,6 +125,8 @@ pub struct SecretArgs {
     /// Revoke the previous secret immediately, and keep the current one
     #[arg(long, conflicts_with = "revoke_now")]
     revoke_previous: bool,
+    #[command(flatten)]
+    yes: YesArgs,
 }
 
 pub(super) fn list(args: &ListArgs) -> Done {
@@ -182,8 +185,7 @@ pub(super) fn add(args: FromCatalogueArgs) -> Done {
 pub(super) fn renew_secret(args: SecretArgs) -> Done {
     let OneClientArgs { name, node, format } = args.client;
     if args.revoke_previous {
-        node.call(RevokePreviousSecret { name: name.clone() })?;
-        return print_line(&format!("{name} now accepts only its current secret"));
+        return revoke_previous(&Connection::open(&node)?, &name, &args.yes);
     }
     if args.revoke_now {
         print_with_secret(&node.call(RevokeSecret { name })?, format)?;
@@ -193,6 +195,25 @@ pub(super) fn renew_secret(args: SecretArgs) -> Done {
         print_note("the previous secret remains valid for 24 hours");
     }
     Ok(())
+}
+
+/// Names the gateways that this cuts off, and asks first if there are any.
+fn revoke_previous(node: &Connection, name: &str, yes: &YesArgs) -> Done {
+    match node.call(ShowLatestRequests { name: name.to_owned() }) {
+        Ok(latest) => {
+            if let Some(warning) = latest.previous_secret_warning() {
+                warn([&warning]);
+                yes.confirm(|| Ok(format!("Revoke the previous secret of {name}, and cut them off?")))?;
+            }
+        }
+        // A role may be allowed to revoke a leaked secret without seeing who uses it.
+        Err(Failure(reason)) => {
+            warn([&format!("cannot tell who still uses the previous secret: {reason}")]);
+            yes.confirm(|| Ok(format!("Revoke the previous secret of {name}?")))?;
+        }
+    }
+    node.call(RevokePreviousSecret { name: name.to_owned() })?;
+    print_line(&format!("{name} now accepts only its current secret"))
 }
 
 fn print_with_secret(made: &ClientWithSecret, format: FormatArgs) -> Done {
@@ -226,7 +247,7 @@ pub(super) fn requests(args: OneClientArgs) -> Done {
     if args.format.format == Format::Json {
         return print_json(&latest);
     }
-    let LatestRequests { events, login, silent_nodes, previous_secret_senders } = latest;
+    let LatestRequests { events, login, silent_nodes, previous_secret_senders, .. } = &latest;
     let mut lines: Vec<_> = events
         .iter()
         .map(|event| {
@@ -234,7 +255,7 @@ pub(super) fn requests(args: OneClientArgs) -> Done {
             format!("{}  node {}: {} {advice}", event.time, event.node, event.summary)
         })
         .collect();
-    lines.extend(login.map(|login| {
+    lines.extend(login.as_ref().map(|login| {
         let result = if login.accepted { "allowed" } else { "denied" };
         format!(
             "{}  {} was {result}: {}. {}",
@@ -247,13 +268,17 @@ pub(super) fn requests(args: OneClientArgs) -> Done {
     lines.extend(previous_secret_senders.iter().map(|sender| {
         format!(
             "{}  {} still uses the previous secret. Enter the new one there.",
-            sender.time, sender.from
+            sender.time,
+            sender.label()
         )
     }));
     // Each line begins with its time.
     lines.sort();
     if lines.is_empty() {
         lines.push("no requests received in the last 10 minutes".to_owned());
+    }
+    if let Some(warning) = SecretSender::warning(&[], &latest.unconfirmed_secret_senders) {
+        warn([&warning]);
     }
     if !silent_nodes.is_empty() {
         warn([&format!(

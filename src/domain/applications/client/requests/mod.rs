@@ -14,7 +14,7 @@ use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::history::attempt::AttemptReader;
 use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, AttemptQuery, AttemptView, LatestRequests};
-use watchword_auth::{RECENT, RequestStage, SecretAge};
+use watchword_auth::{RECENT, RequestStage};
 use watchword_base::{clock, compiled_here};
 use watchword_core::client::Client;
 use watchword_core::node::NodeId;
@@ -47,7 +47,7 @@ impl Handler<api::ShowLatestRequests> for RequestLog {
             sightings(caller, &op.name, &own)
         );
         let (state, ClusterSightings { sightings, silent_nodes }) = (state?, seen);
-        let (_, client) = find_client(&state, &op.name)?;
+        let (id, client) = find_client(&state, &op.name)?;
         let login = latest_login(caller, &state, client).await?;
         let wording = Wording {
             state: &state,
@@ -55,11 +55,17 @@ impl Handler<api::ShowLatestRequests> for RequestLog {
             entry: Entry::of(client)?,
             has_login: login.is_some(),
         };
-        let previous_secret_senders = secret_use::senders(&sightings, SecretAge::Previous);
+        let lagging = secret_use::lagging(&state, id, &sightings);
         let events = worth_telling(sightings).into_iter();
         let events = events.filter_map(|(node, one, is_past)| wording.event(node, &one, is_past));
         let events = events.take(EVENTS_MAX).collect();
-        Ok(LatestRequests { events, login, silent_nodes, previous_secret_senders })
+        Ok(LatestRequests {
+            events,
+            login,
+            silent_nodes,
+            previous_secret_senders: lagging.previous,
+            unconfirmed_secret_senders: lagging.unconfirmed,
+        })
     }
 }
 

@@ -1,19 +1,23 @@
 //! Who uses which secret while two count, and so which of them a further replacement must keep.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::{AdminError, Caller, Result};
-use watchword_api::{ClientProtocol, SecretSender, listed};
+use watchword_api::{Advice, ClientProtocol, SecretSender};
 use watchword_auth::SecretAge;
 use watchword_base::clock;
 use watchword_core::client::{Client, WebClient, WebProtocol};
 use watchword_core::command::ClientFields;
+use watchword_core::gateway::{RadiusGateway, SecretStatus};
+use watchword_core::id::ClientId;
 use watchword_core::node::NodeId;
+use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use super::sighting::{Seen, Sighting, own_requests};
 use super::{ClusterSightings, sightings};
+use crate::gateway::secret::Lagging;
 
 /// Which secret of the client `name` stays valid beside the one that `change` brings. Only two can
 /// count, so a secret that no gateway has ever used gives way to the one before it.
@@ -32,11 +36,12 @@ pub(crate) async fn secret_to_keep(
     };
     let own = own_requests(caller, name);
     let ClusterSightings { sightings, silent_nodes } = sightings(caller, name, &own).await;
-    let behind = senders(&sightings, SecretAge::Previous);
+    let behind = lagging(&state, id, &sightings).previous;
     // After a restart, no sighting does not mean no request.
     let has_watched =
         !behind.is_empty() || caller.logins.observations.secret_uses.has_begun(id, until);
-    let is_unused = senders(&sightings, SecretAge::Current).is_empty();
+    let is_unused =
+        senders(&sightings, SecretAge::Current).is_empty() && !may_use_current(&state, id);
     if is_unused && has_watched && silent_nodes.is_empty() {
         Ok(SecretAge::Previous)
     } else if behind.is_empty() {
@@ -46,10 +51,49 @@ pub(crate) async fn secret_to_keep(
             "both secrets of {name} may be in use, and a third would lock out {}, which last used \
              the previous one; enter the current secret there and sign in once, or wait until \
              {}",
-            listed(behind.iter().map(|sender| &sender.from), "and"),
+            SecretSender::listed(&behind),
             clock::rfc3339(until)
         )))
     }
+}
+
+/// Whether the state has a gateway of `client` that may be using the current secret.
+fn may_use_current(state: &State, client: ClientId) -> bool {
+    let now = clock::now();
+    state.gateways().coverage.of_client(client).any(|gateway| {
+        match state.gateway_secret(gateway, now) {
+            Some(SecretStatus::Current) => true,
+            Some(SecretStatus::Previous) => state.has_several_devices(client, gateway.address),
+            Some(SecretStatus::Unknown | SecretStatus::Invalid) | None => false,
+        }
+    })
+}
+
+/// The senders that have not switched to the current secret of `client`. The state decides. The `sightings`
+/// fill in where it knows nothing: for OpenID Connect, during an upgrade, and for the last few seconds.
+pub(super) fn lagging(state: &State, client: ClientId, sightings: &[(NodeId, Sighting)]) -> Lagging {
+    let now = clock::now();
+    let mut lagging = Lagging::of(state, client, now);
+    let is_undecided = |sender: &SecretSender| {
+        let Ok(address) = sender.from.parse() else { return true };
+        let gateway = RadiusGateway { client, address };
+        !state.gateways().blocks.has(gateway)
+            && state.gateway_secret(gateway, now).is_none_or(|it| it == SecretStatus::Unknown)
+    };
+    lagging.previous.extend(senders(sightings, SecretAge::Previous).into_iter().filter(is_undecided));
+    let shown = sightings.iter().filter(|(_, one)| matches!(one.seen, Seen::Secret(_)));
+    let shown: BTreeSet<_> = shown.map(|(_, one)| &one.from).collect();
+    lagging.unconfirmed.retain(|sender| !shown.contains(&sender.from));
+    lagging
+}
+
+/// Whom an edit of the application `id` has cut off by ending its previous secret.
+pub(crate) fn revocation_warning(before: &State, after: &State, id: ClientId) -> Option<Advice> {
+    if after.client(id)?.previous_secret_until().is_some() {
+        return None;
+    }
+    let warning = Lagging::of(before, id, clock::now()).warning()?;
+    Some(format!("{warning} They now fail until they have the current secret.").into())
 }
 
 /// Notes that `change` was made to the client `name`, so that its requests are watched from the start.
@@ -97,7 +141,7 @@ pub(crate) fn keep_previous_secret(old: &Client, fields: &mut ClientFields) {
 }
 
 /// The senders whose latest request, at any node, has proved `secret`.
-pub(super) fn senders(sightings: &[(NodeId, Sighting)], secret: SecretAge) -> Vec<SecretSender> {
+fn senders(sightings: &[(NodeId, Sighting)], secret: SecretAge) -> Vec<SecretSender> {
     let mut latest = BTreeMap::<&str, &Sighting>::new();
     for (_, one) in sightings.iter().filter(|(_, one)| matches!(one.seen, Seen::Secret(_))) {
         let known = latest.entry(&one.from).or_insert(one);
@@ -107,6 +151,7 @@ pub(super) fn senders(sightings: &[(NodeId, Sighting)], secret: SecretAge) -> Ve
     }
     let view = |one: &Sighting| SecretSender {
         from: one.from.clone(),
+        name: None,
         time: clock::rfc3339(Timestamp(clock::now().0.saturating_sub(clock::in_ms(one.age)))),
     };
     latest.into_values().filter(|one| one.seen == Seen::Secret(secret)).map(view).collect()

@@ -4,7 +4,7 @@ use askama::Template;
 use axum::extract::Path;
 use watchword_api::{
     ClientSetup, ClientType, ClientView, ClientWithSecret, HIDDEN_SECRET, Recipe, RenewSecret,
-    RevokePreviousSecret, RevokeSecret, SetupValue, ShowApplicationSetup,
+    RevokePreviousSecret, RevokeSecret, SetupValue, ShowApplicationSetup, ShowLatestRequests,
 };
 use watchword_sign_in::PageResult;
 
@@ -131,8 +131,12 @@ pub(super) async fn revoke_previous_secret(
 ) -> PageResult {
     let page = page_of(&name);
     let question = format!("Revoke the previous secret of {name}?");
-    let effect = "Systems that still use it fail until they have the current secret.";
-    cx.ask(cx.warning(question, effect, "Revoke previous secret", &page), async {
+    let latest = cx.call_if_allowed(ShowLatestRequests { name: name.clone() }).await?;
+    let mut effect = "Systems that still use it fail until they have the current secret.".to_owned();
+    if let Some(warning) = latest.and_then(|latest| latest.previous_secret_warning()) {
+        effect = format!("{warning} {effect}");
+    }
+    cx.ask(cx.warning(question, &effect, "Revoke previous secret", &page), async {
         cx.call(RevokePreviousSecret { name: name.clone() }).await?;
         cx.done(&page, "Previous secret revoked.")
     })

@@ -4,7 +4,7 @@ use askama::Template;
 use axum::extract::Path;
 use watchword_api::{
     AttemptView, ClientEdit, ClientProtocol, ClientType, ClientView, EditApplication,
-    LatestRequests, LdapClientChange, PrivacyIdeaChange, RadiusChange, RequestEvent,
+    LatestRequests, LdapClientChange, ListGateways, PrivacyIdeaChange, RadiusChange, RequestEvent,
     RequestEventKind, ShowLatestRequests, listed,
 };
 use watchword_base::sender;
@@ -12,6 +12,7 @@ use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::application::{application, page_of};
 use crate::console::component::{Action, Actions, Card, Live, Stack, Text, Tone};
+use crate::console::gateway;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::address;
 
@@ -43,16 +44,17 @@ pub(super) fn unknown() -> Stack {
 }
 
 pub(super) fn described(cx: &ConsoleRequest, client: &ClientView, latest: LatestRequests) -> Stack {
-    let LatestRequests { events, mut login, silent_nodes, previous_secret_senders } = latest;
+    let lagging = latest.previous_secret_warning();
+    let LatestRequests { events, mut login, silent_nodes, .. } = latest;
     let (past, present): (Vec<_>, Vec<_>) = events.into_iter().partition(|event| event.is_past);
     let mut part = Stack::default();
-    if let Some(until) =
-        client.old_secret_until.as_ref().filter(|_| !previous_secret_senders.is_empty())
-    {
-        let senders = listed(previous_secret_senders.iter().map(|sender| &sender.from), "and");
+    if let Some((until, what)) = client.old_secret_until.as_ref().zip(lagging) {
         let advice = format!("Enter the new secret there before {until}.");
-        let what = format!("The previous secret is still used by {senders}.");
-        part = part.with(Text::notice(Tone::Warn, what, advice));
+        let mut notice = Text::notice(Tone::Warn, what, advice);
+        if client.kind == ClientType::Radius && cx.may::<ListGateways>() {
+            notice = notice.link("View gateways", gateway::page_of(&client.name));
+        }
+        part = part.with(notice);
     }
     if login.is_none() && present.is_empty() && past.is_empty() {
         let advice = "Sign in to the application with a test account. If no request appears, check the \

@@ -1,5 +1,6 @@
 //! RADIUS gateways: which sites they use, failover drills, and users' connections.
 
+mod block;
 pub(super) mod connection;
 mod coverage;
 mod disconnects;
@@ -7,12 +8,13 @@ pub(super) mod drill;
 
 use axum::routing::{get, post};
 use watchword_api::{
-    ApproveDisconnects, DisconnectUser, DrillVerdict, ForgetGateway, GatewayResultView,
-    GatewayRisk, ListDisconnects, ListGateways, ShowDrill, StartDrill, StopDrill,
+    ApproveDisconnects, BlockGateway, DisconnectUser, DrillVerdict, ForgetGateway, GatewayResultView,
+    GatewayRisk, ListDisconnects, ListGateways, ShowDrill, StartDrill, StopDrill, UnblockGateway,
 };
 
 use crate::console::component::{Cell, Tabs, Text, Tone, capital, sentence};
 use crate::console::shared::route::{Route, get_or_post};
+use crate::console::shared::url::address;
 
 /// The page of the gateways.
 pub(super) const PAGE: &str = "nodes/gateways";
@@ -26,6 +28,8 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::new("/nodes/gateways", ListGateways::NEEDS, get(coverage::show)),
         Route::new("/nodes/gateways/forget", ForgetGateway::NEEDS, post(coverage::forget)),
+        Route::new("/nodes/gateways/block", BlockGateway::NEEDS, get_or_post(block::block)),
+        Route::new("/nodes/gateways/unblock", UnblockGateway::NEEDS, post(block::unblock)),
         Route::new("/nodes/gateways/drill", ShowDrill::NEEDS, get(drill::show)),
         Route::new("/nodes/gateways/export", ShowDrill::NEEDS, get(drill::export)),
         Route::new("/nodes/gateways/start", StartDrill::NEEDS, get_or_post(drill::start)),
@@ -42,6 +46,11 @@ pub(super) fn routes() -> Vec<Route> {
             post(connection::disconnect),
         ),
     ]
+}
+
+/// The page of one application's gateways.
+pub(super) fn page_of(application: &str) -> String {
+    address(PAGE, [("application", application)])
 }
 
 /// The tabs of the cluster's pages, with the one that is `open`.

@@ -1,0 +1,229 @@
+//! Several gateways of one application: which secret each has, and blocking one of them.
+
+use std::time::Duration;
+
+use watchword_api::{self as api, AlertCode, GatewaySecret};
+use watchword_auth::AppAnswer;
+use watchword_radius::attribute::AttributeType;
+
+use crate::harness::{
+    Accepted, Nas, Outcome as _, Question, SECRET, Scene, assert_says, flow, flow_at_level,
+    flow_of_three, press, text,
+};
+
+const PASSWORD: &str = "correct horse";
+const NEW_SECRET: &str = "a-new-secret-that-is-long-enough";
+/// Longer than a node takes to report a gateway.
+const REPORTING: Duration = Duration::from_secs(3);
+
+/// The user jo, and the application `switches` with three gateways. It requires only the password.
+async fn switches(at: &Scene) -> [Nas; 3] {
+    at.user("jo").with_password(PASSWORD).await;
+    let all =
+        [Nas::start(at, "one").await, Nas::start(at, "two").await, Nas::start(at, "three").await];
+    let addresses = all.iter().map(|it| it.address().to_owned()).collect();
+    let mut body = api::ClientSpec::radius("switches".to_owned(), addresses, SECRET.to_owned());
+    body.policy.second_factor = text("none");
+    at.perform(api::AddApplication { body }).await.done();
+    all
+}
+
+async fn sign_in_as(gateway: &Nas, name: &str) {
+    let question =
+        Question::login("jo", PASSWORD).with(AttributeType::NAS_IDENTIFIER, name.as_bytes());
+    assert_eq!(gateway.ask(&question).await.code, Accepted);
+}
+
+async fn edit(at: &Scene, change: api::RadiusChange) -> api::ClientView {
+    let protocol = Some(api::ClientProtocol::Radius(change));
+    let body = api::ClientEdit { protocol, ..Default::default() };
+    at.perform(api::EditApplication { name: "switches".to_owned(), body }).await.done().record
+}
+
+async fn rotate(at: &Scene, keep_old_secret_seconds: u64) {
+    let secret = text(NEW_SECRET);
+    edit(at, api::RadiusChange { secret, keep_old_secret_seconds, ..Default::default() }).await;
+}
+
+async fn list(at: &Scene, query: api::GatewayQuery) -> Vec<api::GatewayView> {
+    at.perform(api::ListGateways { query }).await.done().gateways
+}
+
+/// Each gateway as its name and its secret.
+async fn secrets(at: &Scene) -> Vec<String> {
+    let all = list(at, api::GatewayQuery::default()).await.into_iter();
+    all.map(|it| format!("{} {}", it.name.unwrap_or_default(), it.secret.expect("a secret"))).collect()
+}
+
+fn block(application: &str, address: &str) -> api::BlockGateway {
+    api::BlockGateway { application: application.to_owned(), address: address.to_owned() }
+}
+
+fn unblock(application: &str, address: &str) -> api::UnblockGateway {
+    api::UnblockGateway { application: application.to_owned(), address: address.to_owned() }
+}
+
+async fn is_answered(gateway: &Nas) -> bool {
+    let sent = gateway.send(&Question::login("jo", PASSWORD));
+    gateway.receive_within(Duration::from_secs(1), &sent).await.is_some()
+}
+
+#[test]
+fn list_and_revocation_name_the_gateways_without_the_new_secret_after_a_restart() {
+    flow(async |at| {
+        let [moved, lagging, quiet] = switches(&at).await;
+        for (gateway, name) in [(&moved, "moved"), (&lagging, "<b>lagging"), (&quiet, "quiet")] {
+            sign_in_as(gateway, name).await;
+        }
+        at.wait(REPORTING).await;
+        rotate(&at, 3_600).await;
+        sign_in_as(&moved.knowing(NEW_SECRET), "moved").await;
+        sign_in_as(&lagging, "<b>lagging").await;
+        at.wait(REPORTING).await;
+        at.restart().await;
+        assert_eq!(secrets(&at).await, ["moved current", "<b>lagging previous", "quiet unknown"]);
+        let previous = api::GatewayQuery { secret: Some(GatewaySecret::Previous), ..Default::default() };
+        let searched = api::GatewayQuery { search: text("LAGG"), ..Default::default() };
+        for query in [previous, searched] {
+            let found: Vec<_> = list(&at, query).await.into_iter().map(|it| it.address).collect();
+            assert_eq!(found, [lagging.address()]);
+        }
+
+        let warning = format!(
+            "The previous secret is still used by <b>lagging ({}). The new secret has not been used \
+             yet by quiet ({}).",
+            lagging.address(),
+            quiet.address()
+        );
+        let alerts = at.perform(api::ListAlerts {}).await.done();
+        let alert = alerts.iter().find(|it| it.code == Some(AlertCode::PreviousSecretExpiring));
+        assert!(alert.expect("an alert").text.contains(&warning));
+        let mut tab = at.console("ann", "owner", &[]).await;
+        tab.open("/applications/named/switches/previous-secret").await;
+        assert_says(&tab, &warning);
+        assert!(tab.page.all("b").iter().all(|it| !it.text().starts_with("lagging")));
+
+        let revoked = edit(&at, api::RadiusChange { revoke_old_secret: true, ..Default::default() });
+        assert!(revoked.await.warnings().concat().contains(&warning));
+        assert_eq!(secrets(&at).await, ["moved current", "<b>lagging invalid", "quiet invalid"]);
+    });
+}
+
+#[test]
+fn new_data_key_changes_no_gateways_secret() {
+    flow(async |at| {
+        let [gateway, ..] = switches(&at).await;
+        rotate(&at, 3_600).await;
+        sign_in_as(&gateway, "core").await;
+        at.wait(REPORTING).await;
+        at.rekey().await;
+        assert_eq!(secrets(&at).await, ["core previous"]);
+    });
+}
+
+#[test]
+fn one_new_secret_behind_a_shared_address_does_not_hide_a_previous_one() {
+    flow(async |at| {
+        let [nat, ..] = switches(&at).await;
+        rotate(&at, 3_600).await;
+        sign_in_as(&nat, "east").await;
+        at.wait(REPORTING).await;
+        sign_in_as(&nat.knowing(NEW_SECRET), "west").await;
+        at.wait(REPORTING).await;
+        assert_eq!(secrets(&at).await, ["east previous"]);
+    });
+}
+
+#[test]
+fn blocked_gateway_gets_no_answer_at_any_node_until_it_is_unblocked() {
+    flow_of_three(async |at| {
+        let [stolen, other, _] = switches(&at).await;
+        let earlier = stolen.send(&Question::login("jo", PASSWORD));
+        assert_eq!(stolen.receive(&earlier).await.code, Accepted);
+        // The mapped form means the same address.
+        at.perform(block("switches", &format!("::ffff:{}", stolen.address()))).await.done();
+        at.settle().await;
+        stolen.assert_dropped(&earlier.bytes, "gateway_blocked").await;
+        for node in 0..3 {
+            assert!(!is_answered(&stolen.at(node)).await);
+            assert!(is_answered(&other.at(node)).await);
+        }
+        at.perform(unblock("switches", stolen.address())).await.done();
+        assert!(is_answered(&stolen).await);
+        assert!(at.perform(unblock("switches", stolen.address())).await.refused().contains("not found"));
+    });
+}
+
+#[test]
+fn block_outlasts_an_applied_file_and_a_restore() {
+    flow(async |at| {
+        let [stolen, other, _] = switches(&at).await;
+        let configuration = at.perform(api::ExportConfiguration {}).await.done().configuration;
+        at.perform(block("switches", stolen.address())).await.done();
+        let body = api::ConfigurationSpec { configuration, delete: true, ..Default::default() };
+        at.perform(api::ApplyConfiguration { query: api::DryRun::default(), body }).await.done();
+        let backup = at.backup().await;
+        at.restore(backup).await;
+        assert_eq!([is_answered(&stolen).await, is_answered(&other).await], [false, true]);
+    });
+}
+
+#[test]
+fn push_that_is_approved_after_the_block_lets_nobody_in() {
+    flow(async |at| {
+        at.user("jo").with_password(PASSWORD).await;
+        let vpn = at.client_with("vpn", |it| it.timeout_ms = Some(120_000)).await;
+        let app = at.app("jo").await;
+        let sent = vpn.send(&Question::login("jo", PASSWORD));
+        let login = app.wait_for(1).await.remove(0);
+        at.perform(block("vpn", vpn.address())).await.done();
+        let answered = app.answer(login, AppAnswer::Approve.into()).await;
+        assert!(vpn.receive_within(REPORTING, &sent).await.is_none(), "{answered:?}");
+        assert!(at.attempts().await.iter().all(|attempt| !attempt.accepted));
+    });
+}
+
+#[test]
+fn name_or_foreign_address_cannot_be_blocked() {
+    flow(async |at| {
+        let [gateway, ..] = switches(&at).await;
+        sign_in_as(&gateway, "core-sw-17").await;
+        at.wait(REPORTING).await;
+        let refusal = at.perform(block("switches", "core-sw-17")).await.refused();
+        for part in ["chooses its own name", gateway.address(), "replace the shared secret"] {
+            assert!(refusal.contains(part), "{refusal}");
+        }
+        let refusal = at.perform(block("switches", "203.0.113.9")).await.refused();
+        assert!(refusal.contains("not an IP address of switches"), "{refusal}");
+    });
+}
+
+#[test]
+fn console_blocks_and_unblocks_with_audit_records() {
+    flow(async |at| {
+        let [stolen, ..] = switches(&at).await;
+        let mut tab = at.console("ann", "owner", &[]).await;
+        tab.open("/nodes/gateways/block?application=switches").await;
+        assert_says(&tab, api::GATEWAY_BLOCK_ADVICE);
+        press(&mut tab, "Block gateway", &[("address", stolen.address())]).await;
+        assert_says(&tab, "Blocked");
+        assert!(!is_answered(&stolen).await);
+        press(&mut tab, "Unblock", &[]).await;
+        assert!(is_answered(&stolen).await);
+        tab.open("/audit").await;
+        for verb in [" blocked", "unblocked"] {
+            assert_says(&tab, &format!("{verb} the gateway switches ({})", stolen.address()));
+        }
+    });
+}
+
+#[test]
+fn during_an_upgrade_gateways_are_listed_but_cannot_be_blocked() {
+    flow_at_level(5, async |at| {
+        let [gateway, ..] = switches(&at).await;
+        sign_in_as(&gateway, "core").await;
+        at.wait(REPORTING).await;
+        assert_eq!(secrets(&at).await, [" unknown"]);
+        assert!(at.perform(block("switches", gateway.address())).await.refused().contains("level"));
+    });
+}
