@@ -96,6 +96,7 @@ fn login(n: u64) -> (UserName, Entry) {
         entrance: Default::default(),
         typed: Default::default(),
         node: None,
+        gateway: None,
         gateway_session: None,
         test: None,
     });

@@ -10,6 +10,7 @@ use smol_str::SmolStr;
 
 use crate::alone::DecidedAlone;
 use crate::client::{CONSOLE, PORTAL};
+use crate::gateway::GatewayIdentity;
 use crate::id::{ClientId, DeviceId, EnrolmentId, RequestId, UserId};
 use crate::limits::DECISION_MS;
 use crate::login::browser::Browser;
@@ -52,6 +53,8 @@ pub struct Attempt {
     pub delay_ms: u32,
     /// The node that has received the request. `None` before feature level 5.
     pub node: Option<NodeId>,
+    /// The gateway or server that has sent the request. `None` at a page, and before feature level 6.
+    pub gateway: Option<Arc<GatewayIdentity>>,
 }
 
 impl Attempt {
@@ -64,6 +67,14 @@ impl Attempt {
     /// Whether another request has taken its place. Then it is a step of a login, and no refusal.
     pub fn is_superseded(&self) -> bool {
         self.verdict == Verdict::Refused(Reason::Superseded)
+    }
+
+    /// Removes the name, and all that tells where the person was. A gateway may stand in a home.
+    pub(crate) fn forget_name_and_place(&mut self) {
+        self.username = SmolStr::default();
+        self.remote = SmolStr::default();
+        self.browser = Browser::default();
+        self.gateway = None;
     }
 }
 
@@ -629,7 +640,7 @@ impl Attempts {
     pub(crate) fn forget_names(&mut self, is_theirs: impl Fn(&Attempt) -> bool + Copy) {
         let forget = |block: &mut Arc<Vec<Attempt>>| {
             for attempt in Arc::make_mut(block).iter_mut().filter(|attempt| is_theirs(attempt)) {
-                (attempt.username, attempt.remote, attempt.browser) = Default::default();
+                attempt.forget_name_and_place();
             }
         };
         let blocks = self.blocks.iter().filter(|(_, block)| block.iter().any(is_theirs));
@@ -652,8 +663,8 @@ impl Attempts {
         for number in from..self.expired {
             let block = self.blocks.get_mut(&(number / BLOCK as u64)).unwrap_or(&mut self.tail);
             if let Some(attempt) = Arc::make_mut(block).get_mut((number % BLOCK as u64) as usize) {
-                (attempt.user, attempt.username, attempt.remote, attempt.browser) =
-                    Default::default();
+                attempt.user = None;
+                attempt.forget_name_and_place();
             }
         }
         forget_before(&mut self.explanations, self.expired);
@@ -733,6 +744,7 @@ mod tests {
             has_reply: false,
             is_of_session: false,
             has_local_password: false,
+            gateway: None,
             alone: None,
             delay_ms: 0,
             node: None,

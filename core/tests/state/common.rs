@@ -67,6 +67,7 @@ pub(crate) fn change_by(actor: Actor, request: u64, command: Command) -> Command
         origin: ChangeOrigin::Manual,
         file: None,
         job: None,
+        ticket: None,
     };
     change.into()
 }
@@ -302,6 +303,7 @@ pub(crate) fn conclude(request: u64, finding: Finding) -> LoginClaim {
         entrance: Default::default(),
         typed: Default::default(),
         node: None,
+        gateway: None,
         gateway_session: None,
         test: None,
     }

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::BrowserView;
 use crate::ClientType;
+use crate::GatewayIdentityView;
 use crate::ReasonCode;
 use crate::Records;
 use crate::openapi::schema;
@@ -56,6 +57,10 @@ pub struct AttemptQuery {
     /// Only attempts from this address, or from a network such as `192.0.2.0/24`. Any other text is
     /// sought in the address and in the name of the browser.
     pub remote: Option<String>,
+    /// Only attempts through this gateway: its whole name in any case, its source or NAS address, or a
+    /// network that contains one of these.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub gateway: Option<String>,
     /// Only attempts with these words in the reason.
     pub reason: Option<String>,
     /// Only attempts with this `reason_code`.
@@ -121,6 +126,10 @@ pub struct AttemptView {
     pub test: Option<SignInTest>,
     /// The user's address, as the client says.
     pub remote: String,
+    /// The gateway or server that has sent the request. Absent for a sign-in at a page, before feature
+    /// level 6, and in users' own lists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub gateway: Option<GatewayIdentityView>,
     /// The browser, for a sign-in to the portal or the console. Absent if it is not known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub browser: Option<BrowserView>,

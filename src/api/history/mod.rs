@@ -6,6 +6,7 @@ pub(crate) mod audit;
 pub(crate) mod coverage;
 pub(crate) mod evidence;
 pub(crate) mod evidence_wording;
+pub(crate) mod gateway_identity;
 pub(crate) mod impact;
 pub(crate) mod moving;
 pub(crate) mod period_report;

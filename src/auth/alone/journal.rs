@@ -152,6 +152,7 @@ impl Journal {
             bytes += ENTRY_BYTES;
             if let JournalItem::Login { attempt, .. } = &entry.item {
                 bytes += attempt.username.len() + attempt.remote.len();
+                bytes += attempt.gateway.as_deref().map_or(0, |it| size_of_val(it) + it.name.len());
             }
             bytes < ENTRY_BYTES_MAX - ENTRY_BYTES
         };
@@ -313,6 +314,7 @@ mod tests {
                 browser: Default::default(),
                 is_of_session: false,
                 has_local_password: false,
+                gateway: None,
                 verdict: Verdict::Refused(Reason::PasscodeWrong),
                 has_reply: false,
                 alone: None,

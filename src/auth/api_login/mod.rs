@@ -18,6 +18,8 @@ mod resume;
 mod status;
 mod ways;
 
+use std::net::IpAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use smol_str::SmolStr;
@@ -39,7 +41,7 @@ use crate::api_login::status::status_of;
 pub use crate::api_login::status::{LoginStatus, OpenLogin, UserAction};
 use crate::limit::write_rate::WriteLimits;
 use crate::{
-    Backends, BrowserProofs, Credential, Decider, Error, Factors, Limits, Logins, Observations,
+    BrowserProofs, Credential, Decider, DirectoryAccess, Error, Factors, Limits, Logins, Observations,
     PasskeyAnswer, Prompts, Replies, Request, Tickets,
 };
 
@@ -54,6 +56,8 @@ pub struct ApiLogin {
     pub username: SmolStr,
     /// The address from which the user comes, if the program knows it.
     pub remote: SmolStr,
+    /// The address from which the program calls. `None` at a page.
+    pub server: Option<IpAddr>,
     /// The user's browser, if the login is at one of the nodes' own pages.
     pub browser: Browser,
     /// What the app tells the user besides. May be empty.
@@ -64,7 +68,7 @@ impl ApiLogin {
     /// A login that this node knows already.
     fn known(asker: Asker, id: RequestId, username: SmolStr) -> Self {
         let (remote, browser, text) = Default::default();
-        Self { asker, id, username, remote, browser, text }
+        Self { asker, id, username, remote, server: None, browser, text }
     }
 }
 
@@ -96,7 +100,7 @@ pub struct ApiSignIns<'a> {
     logins: &'a Logins,
     decider: &'a Decider,
     keys: &'a Keyring,
-    backends: &'a Backends,
+    directories: &'a Arc<DirectoryAccess>,
     write_limits: &'a WriteLimits,
     factors: &'a Factors,
     replies: &'a Replies,
@@ -114,7 +118,7 @@ impl Logins {
             logins: self,
             decider: &parts.decider,
             keys: &parts.node.keys,
-            backends: &parts.node.backends,
+            directories: &parts.directories,
             write_limits: &parts.node.write_limits,
             factors: &parts.factors,
             replies: &parts.replies,
@@ -259,16 +263,21 @@ impl ApiSignIns<'_> {
         self.find_login(asker, id).await
     }
 
-    /// Ends an open login, because the program does not need it any more. `None`: there is no such
-    /// login.
+    /// Ends an open login, because the program at `server` does not need it any more. `None`: there is
+    /// no such login.
     ///
     /// # Errors
     /// When it cannot be recorded.
-    pub async fn cancel(&self, asker: Asker, name: &str) -> Result<Option<LoginStatus>, Error> {
+    pub async fn cancel(
+        &self,
+        asker: Asker,
+        name: &str,
+        server: Option<IpAddr>,
+    ) -> Result<Option<LoginStatus>, Error> {
         let id = match LoginHandle::parse(name) {
             Some(LoginHandle::Request(id)) => id,
             Some(LoginHandle::Token { token, .. }) => {
-                return self.cancel_typed(asker, name, &token).await;
+                return self.cancel_typed(asker, name, &token, server).await;
             }
             None => return Ok(None),
         };
@@ -293,6 +302,7 @@ impl ApiSignIns<'_> {
         asker: Asker,
         name: &str,
         token: &[u8],
+        server: Option<IpAddr>,
     ) -> Result<Option<LoginStatus>, Error> {
         let Some(login) = self.pending(asker, token) else { return Ok(None) };
         // Whoever cancels it again, at any node, gets the same answer.
@@ -312,7 +322,7 @@ impl ApiSignIns<'_> {
         let username =
             self.decider.look(|state| state.user(login.user).map(|_| state.own_name(login.user)));
         let Some(username) = username else { return Ok(None) };
-        let program = ApiLogin::known(asker, id, username);
+        let program = ApiLogin { server, ..ApiLogin::known(asker, id, username) };
         let Some(request) = program.request(self.decider, Credential::Nothing, None) else {
             return Ok(None);
         };

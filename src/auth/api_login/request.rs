@@ -1,9 +1,11 @@
 //! Makes requests of what a program sends, and reads the tokens that it gives back.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use data_encoding::BASE64;
 use watchword_base::clock;
+use watchword_core::gateway::GatewayIdentity;
 use watchword_core::limits::{DECISION_MS, REPETITION_MS};
 use watchword_core::login::attempt::Asker;
 use watchword_core::login::challenge::ChallengeRef;
@@ -39,6 +41,7 @@ impl ApiLogin {
         let mut request = Request::new(self.id, requester, self.username.clone(), credential);
         request.challenge = challenge.map(Into::into);
         request.remote = self.remote.clone();
+        request.gateway = self.server.map(GatewayIdentity::at).map(Arc::new);
         request.browser = self.browser;
         request.text = self.text.clone();
         // The program has proved who it is, over TLS.

@@ -24,6 +24,7 @@ use tokio::time::{Instant, timeout_at};
 use watchword_base::{clock, compiled_here, random};
 use watchword_core::client::{Client, LookupAccount, SecondFactor};
 use watchword_core::directory::Directory;
+use watchword_core::gateway::GatewayIdentity;
 use watchword_core::id::{ClientId, DirectoryId, RequestId, UserId};
 use watchword_core::login::access::evidence::Evidence;
 use watchword_core::login::attempt::{Asker, Reason};
@@ -403,6 +404,7 @@ fn login_request(
     // The address is the application's. If it counted as the user's place, a trusted network would
     // exempt everybody.
     request.remote = remote.unwrap_or_default().into();
+    request.gateway = peer.filter(|_| test.is_none()).map(GatewayIdentity::at).map(Arc::new);
     request.trace = test;
     Ok(request)
 }

@@ -112,6 +112,7 @@ impl Observations {
             remote: claim.remote,
             browser: claim.browser,
             node: claim.node,
+            gateway: claim.gateway,
             reason,
         };
         let deadline = clock::now().plus_ms(wait.as_secs() * 1000 + GRACE_MS);
@@ -323,6 +324,7 @@ mod tests {
             username: format!("name-{number}").into(),
             user: user.map(|user| UserId([user; 16])),
             remote: format!("remote-{number}").into(),
+            gateway: None,
             browser: Default::default(),
             node: None,
             reason,

@@ -31,6 +31,8 @@ impl Request {
         };
         let Observed { entrance, typed } = *self.observed();
         let node = Some(decider.node());
+        let names_gateways = || decider.look(|state| state.rules().names_gateways);
+        let gateway = self.gateway.clone().filter(|_| names_gateways());
         let gateway_session = match (&self.gateway_session, user) {
             (Some(description), Some(user)) => {
                 Some(decider.look(|state| with_proven_names(state, description, user)))
@@ -55,6 +57,7 @@ impl Request {
             entrance,
             typed,
             node,
+            gateway,
             gateway_session,
             test: self.trace.as_ref().and_then(|trace| trace.label.clone()),
         }

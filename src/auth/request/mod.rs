@@ -15,7 +15,7 @@ use watchword_core::client::reply_rule::ReplyPolicy;
 use watchword_core::client::{ClientPolicy, FirstFactor};
 use watchword_core::command::{FirstProof, Typed};
 use watchword_core::factor::TYPED_BYTES_MAX;
-use watchword_core::gateway::SessionDescription;
+use watchword_core::gateway::{GatewayIdentity, SessionDescription};
 use watchword_core::id::{ClientId, RequestId, UserId};
 use watchword_core::login::access::policy;
 use watchword_core::login::access::{Origin, Situation};
@@ -40,6 +40,8 @@ pub struct Request {
     /// The session that the login is for, as the client describes it. `None`: the description does
     /// not tell one login from another, or it is not protected, so anybody may have written it.
     pub session: Option<Session>,
+    /// The gateway or server that has sent the request. `None` at a page.
+    pub gateway: Option<Arc<GatewayIdentity>>,
     /// How the gateway identifies the session, if its application uses Disconnect.
     pub gateway_session: Option<Arc<SessionDescription>>,
     /// The client, or the console.
@@ -181,6 +183,7 @@ impl Request {
         Self {
             id,
             session: None,
+            gateway: None,
             gateway_session: None,
             asker: requester.asker,
             client_revision: requester.revision,

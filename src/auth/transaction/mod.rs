@@ -20,6 +20,7 @@ use watchword_base::{clock, random};
 use watchword_core::Applied;
 use watchword_core::client::FirstFactor;
 use watchword_core::command::Finding;
+use watchword_core::gateway::GatewayIdentity;
 use watchword_core::id::{ClientId, RequestId};
 use watchword_core::login::attempt::{Asker, Reason};
 use watchword_core::login::challenge::ChallengeRef;
@@ -206,6 +207,7 @@ impl Transactions {
         let mut request = Request::new(id, requester, check.username.clone(), credential);
         request.remote = check.address.to_smolstr();
         request.is_remote_the_client = true;
+        request.gateway = Some(Arc::new(GatewayIdentity::at(check.address)));
         // The plug-in has shown its key, over TLS.
         request.is_remote_signed = true;
         request.is_signed = true;

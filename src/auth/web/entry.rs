@@ -173,7 +173,7 @@ impl WebTokens {
         let (asker, id, remote) =
             (Asker::Client(client), RequestId(draw()?), visitor.remote.clone());
         let (browser, text) = (visitor.browser, SmolStr::default());
-        let login = ApiLogin { asker, id, username, remote, browser, text };
+        let login = ApiLogin { asker, id, username, remote, server: None, browser, text };
         let request = login.request(&self.decider, Credential::Nothing, None);
         let mut request = request.ok_or(Error::ClientChanged)?;
         request.expose_denied_address();

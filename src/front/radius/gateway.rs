@@ -1,27 +1,84 @@
 //! Reads what a request says about its gateway, and about the session there.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
-use watchword_auth::{FirstRequest, ReceivedReport};
+use watchword_auth::{FirstRequest, ReceivedReport, SecretAge};
 use watchword_base::clock;
+use watchword_base::output::escaped;
 use watchword_core::gateway::{
-    AccountingEvent, RadiusGateway, SessionAttribute, SessionDescription, SignInKey,
+    AccountingEvent, GatewayIdentity, RadiusGateway, SessionAttribute, SessionDescription, SignInKey,
 };
+use watchword_core::gateway::{GatewayReport, ShownSecret};
 use watchword_core::id::RequestId;
 use watchword_core::sha256::sha256;
 use watchword_radius::attribute::AttributeType;
-use watchword_radius::packet::Packet;
+use watchword_radius::packet::{Code, Packet};
 use watchword_radius::vendor::{CISCO_AV_PAIR, VENDOR_CISCO, VendorSpecific};
 
 use super::authenticity::SenderProof;
 use super::client::KnownClient;
+use super::shared_address::nas_identifier;
+use super::user_address::binary_address;
 
 /// What gateways send as Framed-IP-Address while the user has none (RFC 2865 section 5.8).
-const NO_ADDRESSES: [[u8; 4]; 3] = [[0; 4], [255; 4], [255, 255, 255, 254]];
+pub(super) const NO_ADDRESSES: [[u8; 4]; 3] = [[0; 4], [255; 4], [255, 255, 255, 254]];
 
 /// The gateway of `client` that sends from `source`.
 pub(super) fn gateway(client: &KnownClient, source: SocketAddr) -> RadiusGateway {
     RadiusGateway { client: client.id, address: source.ip().to_canonical() }
+}
+
+/// Which gateway has sent `packet`. What it says about itself counts only if nobody without the shared
+/// secret can have written it.
+pub(super) fn identity(
+    packet: &Packet<'_>,
+    proof: &SenderProof,
+    source: SocketAddr,
+) -> GatewayIdentity {
+    // The authenticator of an Accounting-Request covers all its attributes.
+    if !proof.is_protected && packet.code != Code::AccountingRequest {
+        return GatewayIdentity::at(source.ip());
+    }
+    let v4 = packet.first(AttributeType::NAS_IP_ADDRESS).and_then(binary_address);
+    let nas_address = v4
+        .filter(|address| !address.is_unspecified())
+        .or_else(|| packet.first(AttributeType::NAS_IPV6_ADDRESS).and_then(binary_address));
+    // Escaped here, so that the name which people see is the one that a filter finds.
+    GatewayIdentity::claiming(source.ip(), &escaped(&nas_identifier(packet)), nas_address)
+}
+
+/// Where a packet has come from.
+#[derive(Clone, Copy)]
+pub(super) struct Origin {
+    /// The gateway.
+    pub(super) source: SocketAddr,
+    /// The load balancer that has passed it on, or the virtual IP address that it was sent to.
+    pub(super) via: Option<IpAddr>,
+}
+
+/// What an authentic packet shows about its gateway.
+pub(super) fn report(
+    packet: &Packet<'_>,
+    client: &KnownClient,
+    proof: &SenderProof,
+    origin: Origin,
+) -> GatewayReport {
+    let secret = proof.age_of_secret(packet, client).and_then(|age| {
+        let was_previous = age == SecretAge::Previous;
+        let known = if was_previous { client.previous_fingerprint } else { client.fingerprint };
+        Some(ShownSecret { fingerprint: known?, was_previous })
+    });
+    let mut report = GatewayReport {
+        via: origin.via,
+        secret,
+        is_accounting: packet.code == Code::AccountingRequest,
+        ..GatewayReport::of(gateway(client, origin.source))
+    };
+    // Status-Server often carries a text such as "Status Check" in place of the name.
+    if packet.code == Code::AccessRequest {
+        report.name = identity(packet, proof, origin.source).name;
+    }
+    report
 }
 
 /// What a drill needs to know of the Access-Request `id`, which begins a sign-in.

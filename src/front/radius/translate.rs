@@ -86,6 +86,7 @@ pub(super) fn read_request(
     request.reply_policy = client.reply_policy.clone();
     request.session = session(packet, proof);
     request.challenge = state_attribute::read(packet).map(Into::into);
+    request.gateway = Some(Arc::new(gateway::identity(packet, proof, source)));
     request.gateway_session = gateway::session(packet, client, proof, source).map(Arc::new);
     request.is_signed = proof.is_protected;
     // Only that attribute says where the user is. The client's own address does not.

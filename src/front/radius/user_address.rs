@@ -22,9 +22,13 @@ pub(super) fn user_address(packet: &Packet<'_>, attribute: AddressAttribute) -> 
     if !attribute.is_binary {
         return reported(value);
     }
+    Some(binary_address(value)?.to_canonical().to_string())
+}
+
+/// The address in a value of 4 or 16 bytes.
+pub(super) fn binary_address(value: &[u8]) -> Option<IpAddr> {
     let v4 = <[u8; 4]>::try_from(value).map(IpAddr::from);
-    let address = v4.or_else(|_| <[u8; 16]>::try_from(value).map(IpAddr::from)).ok()?;
-    Some(address.to_canonical().to_string())
+    v4.or_else(|_| <[u8; 16]>::try_from(value).map(IpAddr::from)).ok()
 }
 
 /// The address in a value that is text. `None` if it is empty.

@@ -84,7 +84,7 @@ async fn shown(at: &Scene) -> [usize; 3] {
 }
 
 /// Checks the archive, which must be whole.
-async fn verified(at: &Scene) -> api::IntegrityView {
+pub(super) async fn verified(at: &Scene) -> api::IntegrityView {
     let found = at.perform(api::VerifyHistory {}).await.done();
     // The state of simulated nodes does not have their real keys.
     let is_whole = found.flaws.iter().all(|flaw| flaw.starts_with("the signature of node"));

@@ -65,6 +65,7 @@ fn syslog_gets_a_login_that_was_decided_alone_with_its_mark_and_its_real_time() 
         until("the marked login arrives", || marked().is_some()).await;
         let (header, login) = marked().expect("it has arrived");
         assert_eq!(login["alone"]["site"], "Lisbon");
+        assert_eq!(login["gateway"]["address"], it.branch_vpn.address());
         let time = login["time"].as_str().expect("a time");
         let handed_in = login["alone"]["handed_in"].as_str().expect("a time");
         assert!(header.contains(time) && time < handed_in, "{header}: {login}");

@@ -68,6 +68,27 @@ fn the_record_can_be_narrowed_to_a_user_and_to_the_latest() {
 }
 
 #[test]
+fn one_command_shows_who_signed_in_at_a_gateway_up_to_a_time() {
+    let node = node_for_passcodes();
+    let mut nas = Nas::new(&node);
+    for (step, name) in [(0, "core-sw-17"), (1, "=core-sw-1")] {
+        let login = Question::login("alice", &KEY.passcode(step))
+            .with(AttributeType::NAS_IDENTIFIER, name.as_bytes());
+        assert_eq!(code_of(&mut nas, &login), Code::AccessAccept);
+    }
+    let attempts = node.cli(&["sign-ins", "--format", "json"]).json();
+    let time = attempts[0]["time"].as_str().expect("a time");
+    let until = |time| node.cli(&["sign-ins", "--gateway", "core-sw-17", "--until", time]).done();
+    let table = until(time);
+    assert!(table.contains("core-sw-17 (127.0.0.1)") && !table.contains("=core"), "{table}");
+    assert!(!until("2020-01-04 02:10").contains("alice"));
+    let file = node.cli(&["sign-ins", "--gateway", "127.0.0.1", "--since", time, "--csv"]).done();
+    assert!(file.contains(",core-sw-17,127.0.0.1,") && file.contains(",'=core-sw-1,"), "{file}");
+    let reversed = node.cli(&["sign-ins", "--since", "1h", "--until", "2h"]).refused();
+    assert!(reversed.contains("--since must be earlier than --until"), "{reversed}");
+}
+
+#[test]
 fn the_history_of_users_goes_on_as_it_happens() {
     let node = node_for_passcodes();
     node.cli(&["user", "block", "alice", "--reason", "phone lost"]).done();
@@ -101,6 +122,12 @@ fn the_record_goes_into_a_spreadsheet_where_nothing_in_it_is_a_formula() {
         let report = node.cli(&[command, &["--csv"]].concat()).done();
         assert!(report.contains(",'=evil") && report.contains("@1700000000000"), "{report}");
     }
+    // Each file has one audit record, and a table has none.
+    node.cli(&["sign-ins"]).done();
+    let exports = node.cli(&["audit", "--action", "export", "--format", "json"]).json();
+    let about = exports.as_array().expect("a list").iter().map(|record| &record["about"]);
+    let expected = ["sign-in log", "sign-in log", "audit log", "user history"];
+    assert_eq!(about.collect::<Vec<_>>(), expected, "{exports}");
 }
 
 #[test]

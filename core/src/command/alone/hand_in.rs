@@ -96,7 +96,8 @@ impl State {
 
     fn anonymise_if_erased(&self, attempt: &mut Attempt) {
         if attempt.user.is_some_and(|user| self.history.erased.contains_key(&user)) {
-            (attempt.user, attempt.username, attempt.remote, attempt.browser) = Default::default();
+            attempt.user = None;
+            attempt.forget_name_and_place();
         }
     }
 }

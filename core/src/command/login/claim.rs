@@ -10,7 +10,7 @@ use smol_str::SmolStr;
 use super::follow_up::FollowUp;
 use crate::client::Source;
 use crate::factor::recovery::RecoveryDigest;
-use crate::gateway::SessionDescription;
+use crate::gateway::{GatewayIdentity, SessionDescription};
 use crate::id::{AccessId, DeviceId, DirectoryId, RequestId, UserId};
 use crate::login::access::Origin;
 use crate::login::attempt::{Asker, Exemption, Reason};
@@ -60,6 +60,8 @@ pub struct LoginClaim {
     pub typed: Typed,
     /// The node that has received the request.
     pub node: Option<NodeId>,
+    /// The gateway or server that has sent it.
+    pub gateway: Option<Arc<GatewayIdentity>>,
     /// The session that an accept opens at the gateway, if the application uses Disconnect.
     pub gateway_session: Option<Arc<SessionDescription>>,
     /// For an administrator's test: of what, and by whom.

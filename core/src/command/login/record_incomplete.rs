@@ -4,10 +4,13 @@
 //! [`Conclude`](crate::command::Conclude). The node that saw them reports them afterwards. The report
 //! only adds to the sign-in log: it counts no failure, uses nothing up, and decides no request.
 
+use std::sync::Arc;
+
 use smol_str::SmolStr;
 
 use super::verdict::store;
 use crate::command::{Apply, Moment, Refusal};
+use crate::gateway::GatewayIdentity;
 use crate::id::{ClientId, RequestId, UserId};
 use crate::login::attempt::{Asker, Attempt, Reason, Verdict};
 use crate::login::browser::Browser;
@@ -41,6 +44,8 @@ pub struct IncompleteLogin {
     pub reason: Reason,
     /// The node that has received the request.
     pub node: Option<NodeId>,
+    /// The gateway or server that has sent it.
+    pub gateway: Option<Arc<GatewayIdentity>>,
 }
 
 impl Apply for RecordIncomplete {
@@ -67,6 +72,7 @@ impl Apply for RecordIncomplete {
                 alone: None,
                 delay_ms: u32::try_from(at.now.ms_since(login.time)).unwrap_or(u32::MAX),
                 node: login.node,
+                gateway: login.gateway.clone(),
             };
             store(state, attempt);
         }

@@ -163,6 +163,7 @@ fn record(
         alone: None,
         delay_ms: 0,
         node: command.node,
+        gateway: command.gateway.clone(),
     };
     state.follow_verification(&attempt);
     state.journal(|| JournalItem::Login { attempt: attempt.clone(), first });

@@ -4,6 +4,7 @@ use watchword_core::command::{
     AddDevice, ChallengeReport, DeleteUser, ErasePerson, FirstProof, Proof, RedeemLogin,
     RemoveClient, RevokeDevice,
 };
+use watchword_core::gateway::GatewayIdentity;
 use watchword_core::history::record::Record;
 use watchword_core::login::attempt::Attempt;
 use watchword_core::login::memory::redemption::Redemption;
@@ -189,13 +190,18 @@ fn the_cluster_says_which_logins_it_would_have_refused() {
 fn a_journal_brings_nothing_back_about_a_person_who_was_erased() {
     let mut cluster = leased();
     let (mut fork, step) = (alone(&cluster), odd(&cluster));
-    let login = LoginClaim { remote: "203.0.113.77".into(), ..claim(&fork, passcode(2, step)) };
+    let login = LoginClaim {
+        remote: "203.0.113.77".into(),
+        gateway: Some(GatewayIdentity::claiming([10, 0, 0, 1].into(), "home-of-alice", None).into()),
+        ..claim(&fork, passcode(2, step))
+    };
     assert_eq!(outcome(&mut fork, login), ACCEPTED);
     done(&mut cluster, ErasePerson { user: user_id(1) });
     cluster.state.take_records();
     done(&mut cluster, journal_of(&mut fork));
     let Attempt { user, username, remote, .. } = latest(&cluster);
     assert_eq!((user, &*username, &*remote), (None, "", ""));
+    assert_eq!(latest(&cluster).gateway, None);
     let records = cluster.state.take_records();
     assert_eq!(records.len(), 1);
     assert!(!String::from_utf8_lossy(&records[0].bytes).contains("203.0.113.77"));

@@ -9,6 +9,7 @@ use watchword_core::command::{
 };
 use watchword_core::directory::Trust;
 use watchword_core::format::FEATURE_LEVEL;
+use watchword_core::gateway::GatewayIdentity;
 use watchword_core::history::notice::AuditTopic;
 use watchword_core::history::proof::{Mark, SegmentProof};
 use watchword_core::history::record::{Record, person_in};
@@ -31,6 +32,7 @@ const MAILS: [&str; 2] = ["zeller@example.org", "private@example.net"];
 /// That of [`phone_device`].
 const PHONE: &str = "493012345678";
 const ADDRESS: &str = "203.0.113.77";
+const GATEWAY: &str = "home-office-77";
 
 /// Something that happens to the person, or to a namesake.
 #[derive(Clone, Copy, Debug)]
@@ -149,7 +151,9 @@ impl Life {
     fn sign_in(&mut self, typed: &str, user: Option<u8>) {
         let reason = if user.is_some() { Reason::PasscodeWrong } else { Reason::UserUnknown };
         let claim = conclude(self.replica.index(), Finding::Failed(reason));
+        let gateway = GatewayIdentity::claiming([10, 0, 0, 1].into(), GATEWAY, None);
         self.replica.decide(LoginClaim {
+            gateway: self.replica.state.rules().names_gateways.then(|| gateway.into()),
             username: typed.into(),
             user: user.map(user_id),
             remote: ADDRESS.into(),
@@ -263,7 +267,7 @@ proptest! {
 
         replica.change(&root(), ErasePerson { user });
 
-        let details = [FULL_NAME, MAILS[0], MAILS[1], PHONE, ADDRESS];
+        let details = [FULL_NAME, MAILS[0], MAILS[1], PHONE, ADDRESS, GATEWAY];
         let all = [&NAMES[..=usize::from(is_renamed)], &details[..]].concat();
         let (kept, others): (Vec<_>, Vec<_>) = archive(&replica).into_iter().partition(is_of_namesake);
         prop_assert_eq!(held(&others.concat(), &all), [""; 0]);

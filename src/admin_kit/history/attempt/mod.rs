@@ -2,6 +2,7 @@
 
 mod application;
 mod archived;
+mod gateway;
 mod origin;
 mod test_label;
 
@@ -20,6 +21,7 @@ use watchword_core::user::device::Device;
 use self::application::ApplicationFilter;
 pub use self::application::{ShownApplication, askers, find_logged_client, last_client_name};
 use self::archived::ArchiveSearch;
+use self::gateway::GatewayFilter;
 use self::origin::OriginFilter;
 pub use self::test_label::TestLabel;
 use super::NodeHistory;
@@ -40,7 +42,7 @@ impl NodeHistory {
         let reading = watchword_cluster::off_thread(move || {
             let mut page = one.read_attempts(&state, &query, &reader)?;
             if let AttemptReader::Themselves(_) = reader {
-                page.items.iter_mut().for_each(hide_tester);
+                page.items.iter_mut().for_each(hide_internals);
             }
             if let Some(name) = &query.user
                 && page.items.is_empty()
@@ -120,8 +122,9 @@ impl NodeHistory {
     }
 }
 
-/// Users need not learn who the administrators are.
-fn hide_tester(view: &mut AttemptView) {
+/// Users need not learn who the administrators are, or how the network is built.
+fn hide_internals(view: &mut AttemptView) {
+    view.gateway = None;
     if let Some(test) = &mut view.test {
         test.by = None;
         view.text.clear();
@@ -155,6 +158,7 @@ struct AttemptFilter<'a> {
     /// An attempt must pass all of them.
     applications: Vec<ApplicationFilter<'a>>,
     origin: Option<OriginFilter>,
+    gateway: Option<GatewayFilter<'a>>,
     /// The words of the reason, in lower case.
     reason: Option<String>,
     /// Nobody else's are wanted.
@@ -175,10 +179,17 @@ impl<'a> AttemptFilter<'a> {
         let shown = query.application.as_deref().map(|it| ApplicationFilter::shown_as(state, it));
         let applications = named.transpose()?.into_iter().chain(shown).collect();
         let kept_since = state.history_since();
-        let origin = query.remote.as_deref().map(OriginFilter::new);
-        let reason = query.reason.as_deref().map(str::to_lowercase);
-        let only = None;
-        Ok(Self { query, owner, applications, origin, reason, only, kept_since, is_visible })
+        Ok(Self {
+            query,
+            owner,
+            applications,
+            origin: query.remote.as_deref().map(OriginFilter::new),
+            gateway: query.gateway.as_deref().map(GatewayFilter::new),
+            reason: query.reason.as_deref().map(str::to_lowercase),
+            only: None,
+            kept_since,
+            is_visible,
+        })
     }
 
     /// Whether attempts at this client are asked for. `None` stands for tests, about which
@@ -239,6 +250,7 @@ impl<'a> AttemptFilter<'a> {
             && !(self.skips_steps() && went_on())
             && reason.as_ref().is_none_or(|words| has_words(attempt.verdict, attempt.asker, words))
             && origin.as_ref().is_none_or(|origin| origin.takes(attempt))
+            && self.gateway.as_ref().is_none_or(|gateway| gateway.takes(attempt))
             // This takes longest.
             && is_visible(attempt.user)
     }
@@ -396,6 +408,7 @@ pub fn view(
         test: (attempt.asker == Asker::AdminTest)
             .then(|| api::SignInTest { by: label.map(|label| label.by.to_owned()) }),
         remote: escaped(&attempt.remote).into_owned(),
+        gateway: attempt.gateway.as_deref().map(api::GatewayIdentityView::from),
         browser: api::BrowserView::of(attempt.browser),
         accepted: matches!(attempt.verdict, Verdict::Accepted(_)),
         continued,

@@ -114,6 +114,7 @@ impl Stage<'_> {
             entrance: Default::default(),
             typed: Default::default(),
             node: None,
+            gateway: None,
             gateway_session: None,
             test: None,
         };

@@ -1,24 +1,24 @@
 //! `sign-ins`: shows the latest logins.
 
-use std::time::Duration;
-
 use clap::Args;
 use watchword_api::{
     AttemptQuery, AttemptView, ListAttempts, PAGE_MAX, ReasonCode, Records, WAIT_SECONDS_MAX,
 };
 use watchword_base::output::csv::{Cell, Dialect};
 
-use super::audit::{all_records, ms_ago, note_start};
+use super::audit::{all_records, note_start};
 use crate::client::connection::Connection;
 use crate::terminal::output::{
     CsvArgs, Format, FormatArgs, Listing, print_json_line, print_line, print_records, table,
 };
+use crate::terminal::past_time::PastTime;
 use crate::{Done, Failure, NodeArgs};
 
 #[derive(Args)]
 #[command(after_help = "Examples:\n  \
                   watchword sign-ins --user jo\n  \
                   watchword sign-ins --follow\n  \
+                  watchword sign-ins --gateway core-sw-17 --accepted --until 02:10\n  \
                   watchword sign-ins --since 30d --refused --excel > denied.csv")]
 pub struct AttemptsArgs {
     /// Filter by user
@@ -27,9 +27,12 @@ pub struct AttemptsArgs {
     /// Number of recent sign-ins to show
     #[arg(long, default_value_t = 20)]
     limit: usize,
-    /// Show all sign-ins in this period, such as 30d
-    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration, conflicts_with_all = ["limit", "follow"])]
-    since: Option<Duration>,
+    /// Show all sign-ins in this period or since this local time, such as 30d or 01:30
+    #[arg(long, value_name = "TIME", value_parser = PastTime::parse, conflicts_with_all = ["limit", "follow"])]
+    since: Option<PastTime>,
+    /// Show only sign-ins up to this local time, such as 02:10 or "2027-01-04 02:10"
+    #[arg(long, value_name = "TIME", value_parser = PastTime::parse, conflicts_with = "follow")]
+    until: Option<PastTime>,
     /// Filter by application name
     #[arg(long)]
     client: Option<String>,
@@ -39,6 +42,9 @@ pub struct AttemptsArgs {
     /// Filter by IP address, network or browser
     #[arg(long, value_name = "TEXT")]
     remote: Option<String>,
+    /// Filter by gateway name, IP address or network
+    #[arg(long, value_name = "TEXT")]
+    gateway: Option<String>,
     /// Filter by text in the reason
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
@@ -72,8 +78,11 @@ pub struct AttemptsArgs {
 }
 
 pub fn run(args: &AttemptsArgs) -> Done {
-    let node = Connection::open(&args.node)?;
     let query = args.query();
+    if query.since.zip(query.until).is_some_and(|(since, until)| since >= until) {
+        return Err(Failure::new("--since must be earlier than --until; add a date to each"));
+    }
+    let node = Connection::open(&args.node)?;
     let mut page = match args.since {
         Some(_) => all(&node, &query)?,
         None => latest(&node, &query, args.limit)?,
@@ -93,13 +102,14 @@ pub fn run(args: &AttemptsArgs) -> Done {
             match args.format.format {
                 Format::Json => print_json_line(attempt)?,
                 Format::Table => print_line(&format!(
-                    "{}  {}  {}  {}  {}: {}",
+                    "{}  {}  {}  {}  {}: {}{}",
                     attempt.number,
                     attempt.time,
                     attempt.username,
                     application(attempt),
                     attempt.result().label(),
-                    reason(attempt)
+                    reason(attempt),
+                    gateway_note(attempt)
                 ))?,
             }
         }
@@ -116,10 +126,12 @@ impl AttemptsArgs {
     fn query(&self) -> AttemptQuery {
         AttemptQuery {
             user: self.user.clone(),
-            since: self.since.map(ms_ago),
+            since: self.since.map(|time| time.start),
+            until: self.until.map(|time| time.end),
             client: self.client.clone(),
             application: self.application.clone(),
             remote: self.remote.clone(),
+            gateway: self.gateway.clone(),
             reason: self.reason.clone(),
             reason_code: self.reason_code,
             accepted: (self.accepted || self.refused).then_some(self.accepted),
@@ -186,10 +198,14 @@ pub fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
         "node",
         "reason_label",
         "application_note",
+        "gateway_name",
+        "gateway_address",
+        "gateway_nas_address",
     ];
     let row = |attempt: AttemptView| {
         let label = attempt.reason_label().to_owned();
         let note = attempt.application_note();
+        let gateway = attempt.gateway.unwrap_or_default();
         let (site, objection) = attempt.alone.map(|it| (it.site, it.objection)).unwrap_or_default();
         [
             Cell::Number(attempt.number),
@@ -211,15 +227,18 @@ pub fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
             attempt.node.map_or(Cell::Text(String::new()), Cell::Number),
             Cell::Text(label),
             Cell::Text(note),
+            Cell::Text(gateway.name.unwrap_or_default()),
+            Cell::Text(gateway.address),
+            Cell::Text(gateway.nas_address.unwrap_or_default()),
         ]
     };
     print_records(dialect, headings, attempts.into_iter().map(row))
 }
 
 pub fn listing(attempts: &[AttemptView]) -> Listing {
-    let mut table =
-        table(&["NUMBER", "TIME", "USER", "APPLICATION", "SOURCE", "NODE", "RESULT", "REASON"])
-            .sparing(&["NODE", "NUMBER", "SOURCE"]);
+    let headings =
+        &["NUMBER", "TIME", "USER", "APPLICATION", "SOURCE", "GATEWAY", "NODE", "RESULT", "REASON"];
+    let mut table = table(headings).sparing(&["NODE", "NUMBER", "GATEWAY", "SOURCE"]);
     for attempt in attempts {
         table.add_row([
             attempt.number.to_string(),
@@ -227,6 +246,7 @@ pub fn listing(attempts: &[AttemptView]) -> Listing {
             attempt.username.clone(),
             application(attempt),
             attempt.remote.clone(),
+            attempt.gateway.as_ref().map(|gateway| gateway.label.clone()).unwrap_or_default(),
             attempt.node_name.clone().or(attempt.node.map(|id| id.to_string())).unwrap_or_default(),
             attempt.result().label().to_owned(),
             reason(attempt),
@@ -254,6 +274,10 @@ fn events(attempts: &[AttemptView]) -> Listing {
 fn application(attempt: &AttemptView) -> String {
     let is_test_of_none = attempt.test.is_some() && attempt.client_kind.is_none();
     attempt.with_note(if is_test_of_none { &attempt.application } else { &attempt.client })
+}
+
+fn gateway_note(attempt: &AttemptView) -> String {
+    attempt.gateway.as_ref().map(|it| format!("  gateway {}", it.label)).unwrap_or_default()
 }
 
 fn reason(attempt: &AttemptView) -> String {

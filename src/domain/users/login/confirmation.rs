@@ -37,6 +37,7 @@ impl Handler<api::RequestConfirmation> for SignIns {
             id: RequestId(caller.draw()?),
             username: spec.username.as_str().into(),
             remote: sender::reported(&spec.remote).into(),
+            server: caller.context.from.parse().ok(),
             browser: Default::default(),
             text: checked_text(&spec.text)?,
         };
@@ -81,7 +82,8 @@ impl Handler<api::CancelConfirmation> for SignIns {
     ) -> Result<ConfirmationView> {
         let id = op.id.as_str();
         let asker = Asker::Event(program(caller)?);
-        known_event(caller, asker, caller.logins.api().cancel(asker, id).await?, id)
+        let server = caller.context.from.parse().ok();
+        known_event(caller, asker, caller.logins.api().cancel(asker, id, server).await?, id)
     }
 }
 

@@ -75,6 +75,7 @@ impl Handler<api::Authenticate> for SignIns {
             id: RequestId(caller.draw()?),
             username: spec.username.as_str().into(),
             remote: sender::reported(&spec.remote).into(),
+            server: caller.context.from.parse().ok(),
             browser: Default::default(),
             text: checked_text(&spec.text)?,
         };
@@ -143,7 +144,8 @@ impl Handler<api::AnswerAuthentication> for SignIns {
         }
         let request = RequestId(caller.draw()?);
         let (username, remote, browser, text) = Default::default();
-        let login = ApiLogin { asker, id: request, username, remote, browser, text };
+        let server = caller.context.from.parse().ok();
+        let login = ApiLogin { asker, id: request, username, remote, server, browser, text };
         let answer = UserAnswer::Typed(Zeroizing::new(answer.answer));
         shown(caller, caller.side().api().answer_api_login(&login, id, answer).await?, id)
     }
@@ -171,7 +173,8 @@ impl Handler<api::CancelAuthentication> for SignIns {
     async fn handle(&self, caller: &Caller, op: api::CancelAuthentication) -> Result<LoginView> {
         let id = op.id.as_str();
         let asker = Asker::Client(program(caller)?);
-        shown(caller, caller.side().api().cancel(asker, id).await?, id)
+        let server = caller.context.from.parse().ok();
+        shown(caller, caller.side().api().cancel(asker, id, server).await?, id)
     }
 
     fn works_alone() -> bool {

@@ -143,6 +143,7 @@ fn verification(caller: &Caller, state: &State, asker: Asker, user: UserId) -> R
         id: RequestId(caller.draw()?),
         username: state.own_name(user),
         remote: SmolStr::default(),
+        server: None,
         browser: Default::default(),
         text: SmolStr::default(),
     })

@@ -203,7 +203,8 @@ impl Handler<api::StepUp> for SelfService {
         };
         let (asker, id) = (Asker::StepUp(client), RequestId(caller.draw()?));
         let (remote, text) = (caller.context.from.clone(), Default::default());
-        let login = ApiLogin { asker, id, username, remote, browser: caller.context.browser, text };
+        let browser = caller.context.browser;
+        let login = ApiLogin { asker, id, username, remote, server: None, browser, text };
         let typed =
             LoginInput { passcode: shown.passcode.map(Zeroizing::new), ..LoginInput::default() };
         let (name, timeout) = (shown.login.as_deref(), wait_time(shown.wait_seconds));

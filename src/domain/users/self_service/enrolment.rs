@@ -113,7 +113,7 @@ impl Handler<api::AnswerEnrolment> for SelfService {
                     caller
                         .logins
                         .api()
-                        .cancel(trial.asker, &latest_trial(caller, &trial, user))
+                        .cancel(trial.asker, &latest_trial(caller, &trial, user), None)
                         .await?;
                 }
                 return enrolment_of(caller, id, 0, true).await;
@@ -288,6 +288,7 @@ fn trial(
         id: request,
         username,
         remote,
+        server: None,
         browser: caller.context.browser,
         text: (&*text).into(),
     })
@@ -368,7 +369,7 @@ async fn end_trials(caller: &Caller, user: UserId, but: Asker) -> Result<()> {
     });
     for (asker, request) in open {
         if matches!(asker, Asker::Trial(_)) && asker != but {
-            caller.logins.api().cancel(asker, &request.to_string()).await?;
+            caller.logins.api().cancel(asker, &request.to_string(), None).await?;
         }
     }
     Ok(())

@@ -91,7 +91,7 @@ pub(crate) fn ask_for_password(
 pub(super) fn own_login(caller: &Caller, asker: Asker, username: SmolStr) -> ApiLogin {
     let (remote, browser) = (caller.context.from.clone(), caller.context.browser);
     let (id, text) = (RequestId([0; 16]), SmolStr::default());
-    ApiLogin { asker, id, username, remote, browser, text }
+    ApiLogin { asker, id, username, remote, server: None, browser, text }
 }
 
 /// Whether the id of a sign-in carries a sealed password. The log must not keep such an answer.

@@ -87,7 +87,8 @@ impl Handler<api::CreateSession> for Sessions {
         let (id, timeout) = (RequestId(caller.draw()?), wait_time(sign_in.wait_seconds));
         let username = sign_in.username.as_str().into();
         let (asker, remote, text) = (Asker::Client(client), from.into(), SmolStr::default());
-        let login = ApiLogin { asker, id, username, remote, browser: caller.context.browser, text };
+        let browser = caller.context.browser;
+        let login = ApiLogin { asker, id, username, remote, server: None, browser, text };
         let [password, passcode] =
             [sign_in.password, sign_in.passcode].map(|typed| typed.map(Zeroizing::new));
         let input =

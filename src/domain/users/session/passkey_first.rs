@@ -56,6 +56,7 @@ impl Handler<api::SignInWithPasskey> for Sessions {
             }),
             username: SmolStr::default(),
             remote: caller.context.from.clone(),
+            server: None,
             browser: caller.context.browser,
             text: SmolStr::default(),
         };

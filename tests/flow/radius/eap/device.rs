@@ -23,7 +23,7 @@ pub(crate) struct Device {
     outer_name: String,
     /// Its MAC address.
     pub(super) address: &'static str,
-    pub(super) access_point: &'static str,
+    pub(crate) access_point: &'static str,
     /// The shared secret of the access point.
     pub(super) secret: &'static str,
     /// The EAP packet that it sends next.

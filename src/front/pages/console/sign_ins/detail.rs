@@ -145,6 +145,11 @@ fn wrong_password_beside<'a>(
         .then_some(next)
 }
 
+/// A gateway's name or address, which leads to its sign-ins.
+fn gateway_link(gateway: &str) -> Cell {
+    Cell::text(gateway).to(address("sign-ins", [("gateway", gateway), ("hours", "720")]))
+}
+
 fn request(cx: &ConsoleRequest, attempt: &AttemptView) -> Facts {
     let is_listed = attempt.client_kind.is_some() && cx.may::<ShowApplication>();
     let application =
@@ -152,6 +157,7 @@ fn request(cx: &ConsoleRequest, attempt: &AttemptView) -> Facts {
     let remote = address("sign-ins", [("remote", &*attempt.remote), ("hours", "720")]);
     let typed = Some(&attempt.username).filter(|typed| *typed != name(attempt));
     let alone = attempt.alone.as_ref();
+    let gateway = attempt.gateway.as_ref();
     let has_message = !attempt.text.is_empty() && attempt.test.is_none();
     let facts = [
         ("Time", Some(Cell::text(&attempt.time))),
@@ -162,6 +168,9 @@ fn request(cx: &ConsoleRequest, attempt: &AttemptView) -> Facts {
             "IP address",
             (!origin(attempt).is_empty()).then(|| Cell::text(&attempt.remote).to(remote)),
         ),
+        ("Gateway name", gateway.and_then(|it| it.name.as_deref()).map(gateway_link)),
+        ("Gateway address", gateway.map(|it| gateway_link(&it.address))),
+        ("NAS IP address", gateway.and_then(|it| it.nas_address.as_deref()).map(gateway_link)),
         ("Browser", attempt.browser.as_ref().map(|it| Cell::text(browser(Some(it))))),
         ("Method", attempt.method_name.as_ref().map(Cell::text)),
         ("Method ID", attempt.method_id.as_ref().map(Cell::text)),

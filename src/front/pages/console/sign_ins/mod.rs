@@ -34,13 +34,14 @@ const BRIEF_ROWS: usize = 5;
 pub(super) const DECIDED_ALONE: &str = "sign-ins?result=alone&hours=all";
 pub(super) const OBJECTED: &str = "sign-ins?result=objected&hours=all";
 /// The parameters that select sign-ins.
-const FILTERS: [&str; 11] = [
+const FILTERS: [&str; 12] = [
     "user",
     "client",
     "application",
     "result",
     "code",
     "remote",
+    "gateway",
     "hours",
     "day",
     "day-zone",
@@ -160,6 +161,7 @@ fn filter(cx: &ConsoleRequest, mut applications: Vec<String>, shown: &[AttemptVi
         Field::choice("result", "Result", results),
         Field::choice("code", "Reason", [("", "Any")].into_iter().chain(codes)),
         Field::text("remote", "IP address"),
+        Field::text("gateway", "Gateway"),
         Field::choice("hours", "Time range", SPANS).value(span(&cx.query)),
         Field::date("day", "Date").only_if("hours", "day"),
         Field::time("start", "Start time").only_if("hours", "day"),
@@ -211,6 +213,7 @@ fn selection(filter: &FormData) -> Result<AttemptQuery, PageError> {
         reason: None,
         reason_code: filter.has("code").then(|| filter.choice("code")).transpose()?,
         remote: filter.text("remote"),
+        gateway: filter.text("gateway"),
         accepted,
         incomplete,
         alone: result == "alone",
@@ -255,9 +258,7 @@ pub(super) fn table(cx: &ConsoleRequest, attempts: &[AttemptView], is_brief: boo
     let row = |one: &AttemptView| {
         let user = Cell::text(&one.username).to(user_link(cx, one));
         let mut row = vec![time(one), user, application(one), result(one), reason(one)];
-        row.extend(
-            (!is_brief).then(|| Cell::text(origin(one)).aside(browser(one.browser.as_ref()))),
-        );
+        row.extend((!is_brief).then(|| Cell::text(origin(one)).aside(origin_note(one))));
         row
     };
     let columns = ["Time", "User", "Application", "Result", "Reason"].into_iter();
@@ -287,6 +288,14 @@ fn application(attempt: &AttemptView) -> Cell {
 /// A test comes from no address.
 fn origin(attempt: &AttemptView) -> &str {
     if attempt.test.is_some() { "" } else { &attempt.remote }
+}
+
+/// The gateway, unless its address is shown already. A sign-in at a page has a browser instead.
+fn origin_note(attempt: &AttemptView) -> String {
+    match attempt.gateway.as_ref().filter(|gateway| gateway.label != attempt.remote) {
+        Some(gateway) => format!("Gateway: {}", gateway.label),
+        None => browser(attempt.browser.as_ref()),
+    }
 }
 
 fn user_link(cx: &ConsoleRequest, attempt: &AttemptView) -> Option<String> {
@@ -333,6 +342,7 @@ async fn chunk(cx: &ConsoleRequest, from: Option<u64>) -> Result<CsvChunk<u64>, 
         };
         let label = one.reason_label().to_owned();
         let note = one.application_note();
+        let gateway = one.gateway.unwrap_or_default();
         let alone = one.alone.map(|alone| (alone.site, alone.objection.unwrap_or_default()));
         let (site, objection) = alone.unwrap_or_default();
         let texts = [
@@ -346,6 +356,9 @@ async fn chunk(cx: &ConsoleRequest, from: Option<u64>) -> Result<CsvChunk<u64>, 
             one.reason_code.map(|code| code.to_string()).unwrap_or_default(),
             label,
             note,
+            gateway.name.unwrap_or_default(),
+            gateway.address,
+            gateway.nas_address.unwrap_or_default(),
         ];
         [Cell::time(&one.time)].into_iter().chain(texts.map(Cell::text)).collect()
     };
@@ -362,6 +375,9 @@ async fn chunk(cx: &ConsoleRequest, from: Option<u64>) -> Result<CsvChunk<u64>, 
             "reason_code",
             "reason_label",
             "application_note",
+            "gateway_name",
+            "gateway_address",
+            "gateway_nas_address",
         ],
         page.items.into_iter().map(row),
     );
