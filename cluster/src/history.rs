@@ -131,10 +131,10 @@ impl Cluster {
             if LoginPreview::of(bytes).is_some_and(|login| !wanted(&login)) {
                 return ControlFlow::Continue(());
             }
-            match read_record(bytes) {
-                Some(record) if visibility.shows(number, &record) => see(number, record),
+            match read_record(bytes).and_then(|record| visibility.shown(number, record)) {
+                Some(record) => see(number, record),
                 // `verify_history` names what is damaged.
-                Some(_) | None => ControlFlow::Continue(()),
+                None => ControlFlow::Continue(()),
             }
         };
         self.inner.archive.visit(numbers, order, key.map(|key| key.0), see)

@@ -6,7 +6,7 @@ use http::{HeaderName, HeaderValue, Request, Response, StatusCode};
 
 use crate::wire::{InvalidRequest, UnexpectedAnswer, entity_tag};
 use crate::{
-    ACTING_AS, EncodedRequest, IDEMPOTENCY_KEY, Operation, Page, Paged, Problem, Reply,
+    ACTING_AS, EncodedRequest, IDEMPOTENCY_KEY, Operation, Page, Paged, Problem, Reply, TICKET,
     collect_pages,
 };
 
@@ -106,6 +106,12 @@ impl<T: Transport + Sync> Client<T> {
     #[must_use]
     pub fn with_idempotency_key(self, key: &str) -> Self {
         self.with_header(IDEMPOTENCY_KEY, key.to_owned())
+    }
+
+    /// Stores this reason or ticket in the audit record of each change.
+    #[must_use]
+    pub fn with_ticket(self, ticket: &str) -> Self {
+        self.with_header(TICKET, ticket.to_owned())
     }
 
     /// Changes a record only if it still has this [version](crate::Versioned).

@@ -1,9 +1,17 @@
-//! The one reader of dates that users type, and that spreadsheets and PowerShell write.
+//! The one reader of dates that users type, and that spreadsheets and PowerShell write, and of the
+//! durations that may stand in their place.
 //!
 //! It never guesses. Where a region's order of day and month would decide, it says so.
 
+use std::ops::RangeInclusive;
+
 use chrono::{Days, Month, NaiveDate};
 use watchword_core::time::{DAY_MS, Timestamp};
+
+use crate::clock;
+
+/// The durations that an [`End`] can have. Anything longer is better said by a date.
+const DURATION_MS: RangeInclusive<u64> = 60_000..=3_660 * DAY_MS;
 
 const WEEKDAYS: &str = "monday tuesday wednesday thursday friday saturday sunday";
 
@@ -20,6 +28,17 @@ pub struct WrittenDate {
     pub has_time: bool,
 }
 
+/// When something ends, as it was written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum End {
+    /// On this day. The caller knows its time zone, and whether the day still counts.
+    Day(Date),
+    /// At this time, in whole seconds.
+    Time(Timestamp),
+    /// So many milliseconds from now.
+    After(u64),
+}
+
 /// Why a text is not a date.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DateError {
@@ -29,6 +48,40 @@ pub enum DateError {
     /// Regions read it differently.
     #[error("ambiguous date {0:?}, which could be {1} or {2}; use the format YYYY-MM-DD")]
     Ambiguous(String, Date, Date),
+    /// It is no date, time or duration.
+    #[error(
+        "invalid date or duration {0:?}; use the format YYYY-MM-DD, a time such as \
+         2027-01-31T18:00:00Z, or a duration such as 2h"
+    )]
+    InvalidEnd(String),
+    /// It is too short or too long.
+    #[error("the duration {0:?} must be between 1 minute and 10 years")]
+    Duration(String),
+}
+
+impl End {
+    /// Reads a date, a time in RFC 3339, or a duration such as `2h` or `90 minutes`.
+    ///
+    /// # Errors
+    /// When it is none of them, or ambiguous.
+    pub fn parse(text: &str) -> Result<Self, DateError> {
+        // Before the dates, which take midnight for no time. An exported end must stay the same moment.
+        if let Some(time) = clock::parse_rfc3339(text) {
+            return Ok(Self::Time(Timestamp(time.seconds() * 1_000)));
+        }
+        match Date::parse(text) {
+            Err(DateError::Invalid(_)) => {}
+            date => return date.map(Self::Day),
+        }
+        // To the parser, `M` is months. Somebody who types `30M` means minutes.
+        let duration = humantime::parse_duration(&text.trim().to_lowercase())
+            .map_err(|_| DateError::InvalidEnd(shown(text)))?;
+        let ms = clock::in_ms(duration);
+        if !DURATION_MS.contains(&ms) {
+            return Err(DateError::Duration(shown(text)));
+        }
+        Ok(Self::After(ms))
+    }
 }
 
 impl Date {

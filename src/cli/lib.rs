@@ -42,6 +42,9 @@ pub struct NodeArgs {
     /// command is repeated
     #[arg(long = "request", value_name = "ID", global = true)]
     pub request: Option<String>,
+    /// Ticket number or justification, which the audit log stores with each change
+    #[arg(long, value_name = "TEXT", env = "WATCHWORD_TICKET", hide_env_values = true, global = true)]
+    pub ticket: Option<String>,
     /// If the node is disconnected from the cluster, use its last known state, which may be out of
     /// date
     #[arg(long, global = true)]

@@ -140,6 +140,7 @@ pub(super) fn recorded_user(number: u64) -> Command {
         origin: Default::default(),
         file: None,
         job: None,
+        ticket: None,
     }
     .into()
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use smol_str::SmolStr;
 
 use super::audit::{Audited, Reset};
+use super::refusal::Text;
 use super::{
     Applied, Apply, ChangeUser, Command, FinishReview, Moment, Refusal, Revert, UserChange,
 };
@@ -17,6 +18,7 @@ use crate::access::idempotency::RequestStatus;
 use crate::access::revocation::Issuer;
 use crate::access::role::Grant;
 use crate::history::record::{Event, FieldChange, Record};
+use crate::history::ticket;
 use crate::id::{RequestId, UserId};
 use crate::mutant::Mutant;
 use crate::revert::{RecordKey, Traced, Tracer};
@@ -45,6 +47,8 @@ pub struct Change {
     pub file: Option<FileDigest>,
     /// The id of the bulk action or import that it is a row of.
     pub job: Option<Arc<str>>,
+    /// The reason or ticket that the request has given.
+    pub ticket: Option<Arc<str>>,
 }
 
 /// Whether a change comes from a file of users. If so, it is no restriction that later files must keep.
@@ -65,6 +69,9 @@ impl Apply<Applied> for Change {
             RequestStatus::Made if !Mutant::ChangeAgain.is_active() => return Ok(Applied::Done),
             RequestStatus::Forgotten => return Err(Refusal::RequestForgotten),
             RequestStatus::Made | RequestStatus::New => {}
+        }
+        if self.ticket.as_deref().is_some_and(|text| !ticket::is_valid(text)) {
+            return Err(Refusal::TextMalformed(Text::Reason));
         }
         let applied = match &*self.command {
             Command::Revert(revert) => self.revert(state, at, revert)?,
@@ -182,6 +189,8 @@ impl Change {
         let unverified = unverified.map(|user| (user, state.clone()));
         let user_edit = user_edit(command);
         let edited_user = user_edit.and_then(|edit| state.user(edit.user)).cloned();
+        let baseline = subject.user.and_then(|user| state.user_baseline(user));
+        let ticket = self.ticket.as_ref().map(|ticket| state.ticket_for(command, ticket));
         let applied = command.apply(state, Moment { issuer, ..at });
         if applied != Applied::Done {
             return Ok(applied);
@@ -236,6 +245,7 @@ impl Change {
             (Some(_), Some(None)) | (None, _) => {}
         }
         let mut changes = before.changes(&subject.fields(state));
+        changes.extend(audited.details());
         // The record may not keep the reason, or may have had the same one before.
         if let Some(reason) = audited.reason().filter(|reason| !reason.is_empty())
             && !changes.iter().any(|change| change.after.as_ref() == Some(reason))
@@ -266,12 +276,15 @@ impl Change {
             let field = UserChange::CONFIRMED_GROUP_FIELD.into();
             changes.push(FieldChange { field, before: None, after: Some(group.into()) });
         }
+        changes.extend(ticket.map(|ticket| state.ticket_field(&ticket)));
         let traced =
             Traced { reversal: command.reversal(), is_privileged: !is_own, user_edit, reverts };
         let trace = tracer.map(|tracer| tracer.finish(state, traced));
         if let Some(earlier) = &earlier {
             state.announce_difference(earlier);
             state.note_configuration_change();
+        } else if let Some(baseline) = &baseline {
+            state.announce_user_difference(baseline);
         }
         state.add_record(Record::Event(Box::new(Event {
             time: at.now,

@@ -17,6 +17,7 @@ pub mod retention;
 pub mod saved;
 pub mod secret;
 pub mod thinning;
+pub mod ticket;
 pub mod tombstone;
 pub(crate) mod typed_name;
 pub mod visibility;

@@ -10,6 +10,7 @@ use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::{ErasePerson, Refusal};
 use crate::limits::AUDIT_NOTICES_MAX;
+use crate::login::access::widening::UserBaseline;
 use crate::provider::{Medium, ProviderEntry, ProviderFields};
 use crate::settings::Settings;
 use crate::state::State;
@@ -39,6 +40,8 @@ pub enum AuditTopic {
     Exports,
     /// An alert recipient was added.
     Recipients,
+    /// MFA was turned off for somebody, or stays off for longer.
+    MfaDisabled,
     /// An SMTP server that carries alerts was changed or removed.
     MailServer,
     /// A user was erased, and with the user all audit records about the account.
@@ -71,7 +74,11 @@ impl AuditTopic {
             Self::Exemptions => Some("exemptions"),
             Self::Exports => Some("exports"),
             Self::Recipients => Some("recipients"),
-            Self::MailServer | Self::Erasure | Self::Retention | Self::Silenced => None,
+            Self::MfaDisabled
+            | Self::MailServer
+            | Self::Erasure
+            | Self::Retention
+            | Self::Silenced => None,
         }
     }
 
@@ -101,6 +108,8 @@ impl AuditTopic {
             Some(Self::Retention)
         } else if !old.mail.is_empty() && is_any_redirected(&old.mail_servers, &new.mail_servers) {
             Some(Self::MailServer)
+        } else if before.rules().announces_mfa_off && after.has_turned_mfa_off(before) {
+            Some(Self::MfaDisabled)
         } else if new.has_more_recipients_than(&old) {
             Some(Self::Recipients)
         } else {
@@ -179,6 +188,13 @@ impl State {
             let is_loss = topic == AuditTopic::Silenced;
             let routes = if is_loss { before.oversight_routes() } else { before.notice_routes() };
             self.queue_notice(topic, routes);
+        }
+    }
+
+    /// The same for a change of one user, which leaves the policies and the recipients as they are.
+    pub(crate) fn announce_user_difference(&mut self, before: &UserBaseline) {
+        if self.rules().announces_mfa_off && self.has_turned_mfa_off_for(before, self) {
+            self.queue_notice(AuditTopic::MfaDisabled, self.notice_routes());
         }
     }
 

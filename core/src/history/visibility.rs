@@ -49,6 +49,19 @@ impl Visibility {
         self.audit.number
     }
 
+    /// `record`, which has this number, as it may be shown.
+    pub fn shown(&self, number: u64, mut record: Record) -> Option<Record> {
+        if !self.shows(number, &record) {
+            return None;
+        }
+        if let Record::Event(event) = &mut record
+            && !self.erased.is_empty()
+        {
+            event.hide_erased_names(number, &self.erased);
+        }
+        Some(record)
+    }
+
     /// Whether it shows `record`, which has this number.
     pub fn shows(&self, number: u64, record: &Record) -> bool {
         let start = match Log::of(record) {

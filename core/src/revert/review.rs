@@ -501,6 +501,7 @@ fn try_revert(
         request: RequestId(request),
         since: u64::MAX,
         job: None,
+        ticket: None,
         actor: reviewer.clone(),
         from: SmolStr::default(),
         command: Box::new(command.clone().into()),

@@ -173,6 +173,7 @@ fn the_record_of_a_new_user_has_no_empty_failure_counters_from_level_3_on() {
             origin: Default::default(),
             file: None,
             job: None,
+            ticket: None,
         };
         let before = replica.state.history().digest();
         replica.state.take_records();

@@ -207,6 +207,7 @@ fn title(topic: AuditTopic) -> &'static str {
         AuditTopic::Exemptions => "MFA exemption granted",
         AuditTopic::Exports => "Secret keys exported",
         AuditTopic::Recipients => "Alert recipient added",
+        AuditTopic::MfaDisabled => "MFA turned off",
         AuditTopic::MailServer => "SMTP server changed",
         AuditTopic::Erasure => "User and log entries erased",
         AuditTopic::Retention => "Log retention changed",
@@ -219,5 +220,8 @@ fn line(number: u64, topic: AuditTopic, entry: Option<&AuditView>) -> String {
     let Some(entry) = entry else { return format!("{title}: see audit log entry {number}.") };
     let from = if entry.from.is_empty() { String::new() } else { format!(" from {}", entry.from) };
     let summary: String = entry.summary().chars().take(LINE_CHARS_MAX).collect();
-    format!("{title} by {}{from} at {}: {summary}", entry.initiator(), entry.time)
+    // It is the last field, and must not be cut off.
+    let ticket = entry.ticket().filter(|ticket| !summary.contains(ticket));
+    let ticket = ticket.map(|ticket| format!(" (ticket: {ticket})")).unwrap_or_default();
+    format!("{title} by {}{from} at {}: {summary}{ticket}", entry.initiator(), entry.time)
 }

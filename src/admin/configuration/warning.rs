@@ -5,7 +5,7 @@ use watchword_admin_kit::Result;
 use watchword_admin_kit::caller::owner::Transition;
 use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::group::empty_groups;
-use watchword_admin_kit::user::end_date::last_day;
+use watchword_admin_kit::user::exemption_end::DateMeaning;
 use watchword_api::{self as api, Configuration, ConfigurationChange, ExemptionExpiry};
 use watchword_base::clock::{self, rfc3339};
 use watchword_base::error_chain::chain;
@@ -38,14 +38,15 @@ pub(super) fn of_unapplied(after: &State, configuration: &Configuration) -> Vec<
             ));
         }
     }
-    let today = last_day(after, clock::now().plus_ms(1));
+    let has_passed = |expiry: &ExemptionExpiry| {
+        DateMeaning::LastDay.parse(after, &expiry.until, None).is_ok_and(|end| end <= clock::now())
+    };
     for (section, pointer) in
         [(Section::Policies, "/expiries"), (Section::Applications, "/policy/expiries")]
     {
         for (name, record) in records(section) {
             let expiries = record.pointer(pointer).map(document::read::<Vec<ExemptionExpiry>>);
-            // Dates sort like their texts, and `never` comes last.
-            for expiry in expiries.into_iter().flatten().flatten().filter(|it| it.until < today) {
+            for expiry in expiries.into_iter().flatten().flatten().filter(has_passed) {
                 let section = section.name();
                 let until = &expiry.until;
                 warnings.push(format!(

@@ -45,6 +45,8 @@ pub struct ActorContext {
     pub file: Option<FileDigest>,
     /// The id of the job whose rows it carries out.
     pub job: Option<Arc<str>>,
+    /// The reason or ticket of its changes.
+    pub ticket: Option<Arc<str>>,
     /// The user whom the answer shows.
     subject: Arc<OnceLock<UserId>>,
     /// How many changes this request has made. Each has an id of its own.
@@ -108,6 +110,7 @@ impl ActorContext {
             origin: ChangeOrigin::Manual,
             file: None,
             job: None,
+            ticket: None,
             subject: Arc::default(),
             made: Arc::default(),
             drawn: Arc::default(),
@@ -119,6 +122,12 @@ impl ActorContext {
     #[must_use]
     pub fn in_browser(self, browser: Browser) -> Self {
         Self { browser, ..self }
+    }
+
+    /// The same request, whose changes carry this reason or ticket.
+    #[must_use]
+    pub fn with_ticket(self, ticket: Option<Arc<str>>) -> Self {
+        Self { ticket, ..self }
     }
 
     /// The same request, for an import that may `overwrite` the restrictions of its users, or may not.
@@ -148,6 +157,7 @@ impl ActorContext {
             origin: self.origin,
             file: self.file,
             job: self.job.clone(),
+            ticket: self.ticket.clone(),
             ..Self::new(self.actor.clone(), &self.from, None)
         }
     }
@@ -284,6 +294,7 @@ impl ActorContext {
             origin: ChangeOrigin::Manual,
             file: None,
             job: self.job.clone().filter(|_| state.rules().keeps_record_context),
+            ticket: self.ticket.clone().filter(|_| state.rules().keeps_tickets),
         };
         if state.rules().remembers_restrictions {
             change.origin = self.origin;

@@ -138,9 +138,16 @@ impl Caller {
     /// `apply` checks each change again.
     ///
     /// # Errors
-    /// Names the permission.
+    /// Names the permission. Also when the audit log would lose the request's ticket.
     pub fn authorize(&self, operation: &Declaration) -> Result<()> {
-        operation.permissions().try_for_each(|permission| self.allow(permission))
+        operation.permissions().try_for_each(|permission| self.allow(permission))?;
+        if self.context.ticket.is_some() && !self.cluster.look(|state| state.rules().keeps_tickets) {
+            return Err(AdminError::field(
+                "ticket",
+                "a ticket cannot be stored until the upgrade is finished; repeat the change without it",
+            ));
+        }
+        Ok(())
     }
 
     /// The same with the rights of this node. For a handler that has checked its own permission, and

@@ -53,6 +53,7 @@ impl NodeHistory {
         let last = last.max(first.min(end));
         let order = if query.from.is_some() { Order::OldestFirst } else { Order::NewestFirst };
         let complete_since = Some(rfc3339(state.complete_since(Log::Audit)));
+        let ticket = query.ticket.as_deref().map(|text| text.trim().to_lowercase());
         let one = self.clone();
         let read = watchword_cluster::off_thread(move || {
             let mut found = Vec::new();
@@ -65,6 +66,9 @@ impl NodeHistory {
                         event.is_by(by, by_user) || author(event) == by || is_by_source(event, by)
                     })
                     && query.action.as_deref().is_none_or(|action| event.action.starts_with(action))
+                    && ticket.as_deref().is_none_or(|sought| {
+                        event.ticket().is_some_and(|it| it.to_lowercase().contains(sought))
+                    })
                     && query.since.is_none_or(|since| event.time.0 >= since)
                     && query.until.is_none_or(|until| event.time.0 < until)
                     && state.check_permission(&actor, api::ListChanges::NEEDS, event.user).is_ok()
@@ -92,9 +96,11 @@ impl NodeHistory {
                 about: owner.as_ref().map(RecordOwner::bare_name),
             };
             // Changes about people who were erased are left out, so there must be some to spare.
+            // The index knows no tickets, but reading all changes still spares the sign-ins between them.
+            let wanted_max = if ticket.is_some() { usize::MAX } else { 2 * limit };
             let known = statistics
-                .map(|statistics| statistics.changes(sought, &(first..last), order, 2 * limit));
-            let places = places(first..last, order, known, 2 * limit);
+                .map(|statistics| statistics.changes(sought, &(first..last), order, wanted_max));
+            let places = places(first..last, order, known, wanted_max);
             visit_places(&one.replica.cluster, places, order, key, |_login| false, see)?;
             if order == Order::NewestFirst {
                 found.reverse();

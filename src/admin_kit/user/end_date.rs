@@ -1,5 +1,4 @@
-//! The end date of an account or of a user's exemption. It is the last day that still counts, in the
-//! organisation's time zone.
+//! The end date of an account. It is the last day that still counts, in the organisation's time zone.
 
 use watchword_api::NO_END_DATE;
 use watchword_base::date::Date;

@@ -2,6 +2,7 @@
 
 pub mod calling_code;
 pub mod end_date;
+pub mod exemption_end;
 pub mod method;
 
 use watchword_core::language::Language;

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_core::history::event::BY_USER;
+use watchword_core::history::ticket;
 
 use crate::Records;
 use crate::openapi::schema;
@@ -52,6 +53,9 @@ pub struct AuditQuery {
     pub by: Option<String>,
     /// Only actions that begin so, such as `client` or `user.block`.
     pub action: Option<String>,
+    /// Only changes whose ticket or justification contains this text, in any case.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ticket: Option<String>,
     /// Only changes at this time or later, in milliseconds since 1970.
     pub since: Option<u64>,
     /// Only changes before this time, in milliseconds since 1970.
@@ -87,7 +91,7 @@ pub struct AuditView {
     pub action: String,
     /// The record that was changed.
     pub about: String,
-    /// The fields that have changed.
+    /// The fields that have changed. The field `ticket` has the request's ticket or justification.
     pub fields: Vec<FieldView>,
     /// The request.
     pub request: String,
@@ -112,6 +116,11 @@ impl AuditView {
             Some(source) => format!("{}{source}", Self::SYNC_SOURCE),
             None => self.by.clone(),
         }
+    }
+
+    /// The ticket or justification that its request has given.
+    pub fn ticket(&self) -> Option<&str> {
+        self.fields.iter().rfind(|it| it.field == ticket::FIELD)?.after.as_deref()
     }
 
     /// Its action, target and fields on one line.
@@ -207,7 +216,7 @@ impl FieldView {
             self.after.as_deref(),
             None | Some("" | "-" | "0" | "no" | "1970-01-01T00:00:00Z")
         );
-        self.before.is_some() || !is_nothing
+        self.before.is_some() || !is_nothing || self.field == ticket::FIELD
     }
 }
 

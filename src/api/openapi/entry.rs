@@ -91,6 +91,16 @@ impl<'a> OperationEntry<'a> {
                 "schema": { "type": "string", "pattern": "^(\\*|\"[0-9a-f]{32}\")$" },
             }));
         }
+        if !operation.is_safe() && operation.needs().is_some() {
+            self.parameters.push(json!({
+                "name": "Watchword-Ticket",
+                "in": "header",
+                "description": "A ticket number or justification: one line of UTF-8, up to 256 bytes. The audit \
+                 log stores it with each change that the request makes.",
+                "required": false,
+                "schema": { "type": "string", "maxLength": 256 },
+            }));
+        }
         // Each sign-in is a new one, also with the same key.
         if operation.method == Method::POST && operation.audience != Audience::Anybody {
             self.parameters.push(json!({

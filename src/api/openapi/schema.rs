@@ -54,6 +54,12 @@ pub(crate) fn end_date(schema: &mut Schema) {
     schema.insert("pattern".to_owned(), json!("^([0-9]{4}-[0-9]{2}-[0-9]{2}|never)$"));
 }
 
+/// The same, or a time, or a duration.
+pub(crate) fn end(schema: &mut Schema) {
+    let pattern = "^([0-9]{4}-[0-9]{2}-[0-9]{2}|never|[0-9-]{10}T[0-9:.Z+-]+|[0-9]+ ?[a-z][0-9a-z ]*)$";
+    schema.insert("pattern".to_owned(), json!(pattern));
+}
+
 /// Describes a list of permissions.
 pub(crate) fn permissions(schema: &mut Schema) {
     if let Some(permission) = items(schema) {

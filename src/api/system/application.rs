@@ -490,7 +490,8 @@ pub struct PolicyChange {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub old_server: Option<String>,
     /// The day from which the old server is no longer asked, such as `2027-01-31`. It begins at midnight in
-    /// the time zone of the setting `user.time_zone`, or in UTC without one.
+    /// the time zone of the setting `user.time_zone`, or in UTC without one. Or a time in RFC 3339, or a
+    /// duration from now, such as `2h`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub old_server_until: Option<String>,
     /// The name of the attribute that has the user's address. Empty: Calling-Station-Id. Only for RADIUS.

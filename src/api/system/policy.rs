@@ -138,8 +138,8 @@ pub struct PolicyRulesChange {
     pub second_factor: Option<TextOf<AllowedMethods>>,
     /// Group overrides: `GROUP: FACTORS`. These replace all earlier ones.
     pub second_factor_of: Option<Vec<TextOf<GroupMethods>>>,
-    /// Users who need no MFA: `none`, or any of `disabled`, `undelivered` and `unenrolled:DATE` with
-    /// commas between.
+    /// Users who need no MFA: `none`, or any of `disabled`, `undelivered` and `unenrolled:END` with
+    /// commas between. `END` is a date, a time or a duration.
     pub exempt: Option<TextOf<PolicyExemptions>>,
     /// Addresses or ranges whose users skip MFA. These replace all earlier ones.
     pub trusted_networks: Option<Vec<String>>,
@@ -279,7 +279,8 @@ pub struct ExemptionExpiry {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// Its last day, such as `2027-03-31`. The day ends at midnight in the time zone of the setting
-    /// `user.time_zone`, or in UTC without one. In a request, `never` sets no date.
+    /// `user.time_zone`, or in UTC without one. Or the time at which it ends, in RFC 3339. A request may
+    /// also give a duration from now, such as `2h`, or `never`.
     pub until: String,
     /// Whether a day in the past ends the exemption, rather than being an error. Only nodes set this.
     #[serde(skip)]
@@ -345,7 +346,8 @@ impl fmt::Display for ExemptionExpiry {
 pub struct ExemptUserView {
     /// The user's name.
     pub username: String,
-    /// The last day of the exemption, such as `2027-03-31`. Absent: it does not expire.
+    /// The last day of the exemption, such as `2027-03-31`, or the time at which it ends. Absent: it does
+    /// not expire.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until: Option<String>,
     /// The reason.
@@ -362,8 +364,12 @@ impl ExemptUserView {
     }
 }
 
+/// A time stays as it is: the console and the command line show those in the reader's time zone.
 fn period(last_day: &str) -> String {
     let in_words = || {
+        if last_day.contains('T') {
+            return None;
+        }
         let (year, rest) = last_day.split_once('-')?;
         let (month, day) = rest.split_once('-')?;
         let month = MONTHS.get(month.parse::<usize>().ok()?.checked_sub(1)?)?;

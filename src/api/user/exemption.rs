@@ -69,8 +69,9 @@ pub struct UserExemptionSpec {
     /// The shared policy at whose applications the user is exempt.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy: Option<String>,
-    /// Its last day in the time zone of the setting `user.time_zone`, such as `2027-01-31`; or `never`.
-    #[schemars(transform = schema::end_date)]
+    /// Its last day in the time zone of the setting `user.time_zone`, such as `2027-01-31`; a time in RFC 3339;
+    /// a duration from now, such as `2h`; or `never`.
+    #[schemars(transform = schema::end)]
     pub until: String,
     /// The reason.
     #[schemars(transform = schema::name)]

@@ -78,6 +78,7 @@ impl Log {
                 origin: Default::default(),
                 file: None,
                 job: None,
+                ticket: None,
             }
             .into(),
         );

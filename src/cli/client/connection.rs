@@ -27,6 +27,7 @@ pub struct Connection {
     secret: Option<String>,
     acting_as: Option<String>,
     idempotency_key: Option<String>,
+    ticket: Option<String>,
 }
 
 impl NodeArgs {
@@ -40,6 +41,7 @@ impl Connection {
     /// Connects to the node whose file `args` names.
     pub fn open(args: &NodeArgs) -> Result<Self, Failure> {
         let mut node = Self::find(args)?;
+        node.ticket.clone_from(&args.ticket);
         node.transport.last_state = LastState::chosen(args.last_state);
         Ok(node)
     }
@@ -82,7 +84,14 @@ impl Connection {
     fn connect(endpoint: Endpoint) -> Result<Self, Failure> {
         let runtime = small_runtime()?;
         let transport = runtime.block_on(HttpTransport::connect(endpoint))?;
-        Ok(Self { runtime, transport, secret: None, acting_as: None, idempotency_key: None })
+        Ok(Self {
+            runtime,
+            transport,
+            secret: None,
+            acting_as: None,
+            idempotency_key: None,
+            ticket: None,
+        })
     }
 
     /// Whether this is the node's own socket.
@@ -174,6 +183,7 @@ impl Connection {
         let client = Client::new(&self.transport);
         let client = self.secret.as_deref().into_iter().fold(client, Client::with_secret);
         let client = self.acting_as.as_deref().into_iter().fold(client, Client::acting_as);
+        let client = self.ticket.as_deref().into_iter().fold(client, Client::with_ticket);
         idempotency_key.into_iter().fold(client, Client::with_idempotency_key)
     }
 }

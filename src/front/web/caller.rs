@@ -3,18 +3,20 @@
 //!
 //! A process at the socket may do everything. With the header `watchword-as`, it has only the rights of
 //! that administrator. With the header `idempotency-key`, a request that is sent again makes its changes
-//! once, at any node.
+//! once, at any node. The header `watchword-ticket` goes into the audit records of its changes.
+
+use std::sync::Arc;
 
 use axum::extract::{ConnectInfo, Request};
 use axum::http::header::{AUTHORIZATION, USER_AGENT};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, StatusCode};
 use data_encoding::BASE64;
-use watchword_admin::{ActorContext, Admin};
-use watchword_api::{ACTING_AS, Audience, BACKGROUND, Declaration, IDEMPOTENCY_KEY};
+use watchword_admin::{ActorContext, Admin, AdminError};
+use watchword_api::{ACTING_AS, Audience, BACKGROUND, Declaration, IDEMPOTENCY_KEY, TICKET};
 use watchword_base::sender::Sender;
 use watchword_core::access::actor::Actor;
-use watchword_core::history::Digest;
+use watchword_core::history::{Digest, ticket};
 use watchword_core::id::{RequestId, UserId};
 use watchword_core::login::browser::Browser;
 
@@ -77,7 +79,8 @@ pub(super) async fn authorize(
     }
     let actor = actor(&admin, head).await?;
     let request = request_id(head, &actor)?;
-    let admin = admin.with_context(ActorContext::new(actor, &source, request).in_browser(browser));
+    let context = ActorContext::new(actor, &source, request).in_browser(browser);
+    let admin = admin.with_context(context.with_ticket(ticket(head, operation)?));
     admin.authorize(operation)?;
     Ok(admin.for_operation(operation))
 }
@@ -123,6 +126,22 @@ fn request_id(head: &Parts, actor: &Actor) -> ApiResult<Option<RequestId>> {
     // With HTTP/2, the whole address would name the node as well.
     let path = head.uri.path_and_query();
     Ok(Some(ActorContext::request(key, &format!("{} {path:?} {caller:?} {body:?}", head.method))))
+}
+
+/// The reason or ticket of a request that may change something.
+fn ticket(head: &Parts, operation: &Declaration) -> ApiResult<Option<Arc<str>>> {
+    let Some(text) = header(head, &TICKET).filter(|_| !operation.is_safe()) else {
+        return Ok(None);
+    };
+    let text = text.trim();
+    if !ticket::is_valid(text) {
+        let reason = format!(
+            "the ticket must be one line of at most {} bytes, without control characters",
+            ticket::BYTES_MAX
+        );
+        return Err(AdminError::field("ticket", reason).into());
+    }
+    Ok((!text.is_empty()).then(|| text.into()))
 }
 
 /// A header as text. Names of users may have any letters.

@@ -141,6 +141,7 @@ fn apply(state: &mut State, index: &mut u64, mut command: Command) -> Result<(),
             origin: ChangeOrigin::Manual,
             file: None,
             job: None,
+            ticket: None,
         });
     }
     *index += 1;

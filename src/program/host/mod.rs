@@ -33,7 +33,7 @@ use watchword_cli::Failure;
 /// flags, which do nothing there.
 pub(crate) fn hide_api_flags(flag: Arg) -> Arg {
     match flag.get_id().as_str() {
-        "acting_as" | "request" | "last_state" => flag.hide(true),
+        "acting_as" | "request" | "ticket" | "last_state" => flag.hide(true),
         _ => flag,
     }
 }

@@ -149,6 +149,22 @@ fn remembered_session_ends_with_a_method_and_enrolling_ends_none() {
 }
 
 #[test]
+fn session_ends_with_the_duration_of_its_exemption() {
+    flow(async |at| {
+        let vpn = gateway(&at, "standard", |it| {
+            it.second_factor = text("any");
+            it.exempt = text("unenrolled:30m");
+        });
+        connect(&at, &vpn.await, "new").await;
+        at.pass(minutes(29)).await;
+        assert_eq!(disconnected_names(&at), [""; 0]);
+        // The sweep's timer does not jump with the clocks.
+        at.wait(minutes(3)).await;
+        assert_eq!(disconnected_names(&at), ["new"]);
+    });
+}
+
+#[test]
 fn sign_in_needs_no_further_entry_and_accounting_only_one_for_news() {
     flow(async |at| {
         let vpn = gateway(&at, "fortigate", |it| it.disconnect_address = text("nas-ip")).await;

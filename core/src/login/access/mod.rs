@@ -15,6 +15,7 @@ pub mod password_source;
 pub mod policy;
 pub(crate) mod requirement;
 pub mod usable_method;
+pub(crate) mod widening;
 
 use std::sync::Arc;
 

@@ -48,6 +48,7 @@ impl Replica {
             origin: Default::default(),
             file: None,
             job: None,
+            ticket: None,
         }
         .into()
     }

@@ -398,6 +398,7 @@ fn exact_commands() -> Vec<(&'static str, Command)> {
                 origin: Default::default(),
                 file: None,
                 job: None,
+                ticket: None,
             }
             .into(),
         ),

@@ -767,6 +767,7 @@ fn what_a_thief_has_begun_ends_when_an_administrator_steps_in() {
             origin: Default::default(),
             file: None,
             job: None,
+            ticket: None,
         };
         assert_eq!(replica.apply(Command::Change(change)), Applied::Done);
         let verdict = replica.verdict(tries(5, 9, 0));

@@ -151,6 +151,7 @@ pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<()> {
     let mut record = put.for_edit()?;
     let entry = document::take(&mut record, "", "catalogue");
     let mut spec: ClientSpec = document::read_named(put.name, &record)?;
+    expiry::forbid_durations(&spec.policy)?;
     expiry::allow_past_dates(&mut spec.policy.expiries);
     if spec
         .policy

@@ -29,6 +29,7 @@ fn record_of(state: &State, rules: &PolicyRules) -> Result<Value> {
 pub(super) async fn put(admin: &Admin, put: Put<'_>) -> Result<()> {
     let name = put.name.to_owned();
     let mut rules: PolicyRulesChange = document::read(&put.wanted)?;
+    expiry::forbid_durations(&rules.clone().into())?;
     expiry::allow_past_dates(&mut rules.expiries);
     if put.stored.is_none() {
         let body = SharedPolicySpec { name, from_application: None, rules };

@@ -30,6 +30,9 @@ pub struct FilterArgs {
     /// Filter by action prefix, such as client or user.block
     #[arg(long)]
     action: Option<String>,
+    /// Filter by text in the ticket number or justification
+    #[arg(long, value_name = "TEXT")]
+    with_ticket: Option<String>,
     /// Show only changes in this period, such as 7d
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     since: Option<Duration>,
@@ -100,6 +103,7 @@ pub fn show(filter: &FilterArgs, node: &NodeArgs) -> Done {
         user: filter.user.clone(),
         by: filter.by.clone(),
         action: filter.action.clone(),
+        ticket: filter.with_ticket.clone(),
         since: filter.since.map(ms_ago),
         lost: filter.lost.then_some(true),
         ..AuditQuery::default()

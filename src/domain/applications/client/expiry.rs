@@ -7,9 +7,10 @@ use std::collections::BTreeSet;
 use std::mem::discriminant;
 use std::sync::Arc;
 
-use watchword_admin_kit::user::end_date::{last_day, parse_end_date};
+use watchword_admin_kit::user::exemption_end::{end_text, parse_end};
 use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{Advice, ClientView, ExemptionExpiry, ExpiringExemption, PolicyChange};
+use watchword_base::date::End;
 use watchword_base::{clock, sender};
 use watchword_core::client::{Expiring, Expiry, PolicyRules};
 use watchword_core::state::State;
@@ -73,6 +74,24 @@ pub fn allow_past_dates(expiries: &mut Option<Vec<ExemptionExpiry>>) {
     expiries.iter_mut().flatten().for_each(|expiry| expiry.may_have_passed = true);
 }
 
+/// Refuses a duration in a configuration file. Each apply would start it anew, also after it has ended.
+pub fn forbid_durations(change: &PolicyChange) -> Result<()> {
+    let exempt = change.exempt.as_ref().and_then(|text| text.parse().ok());
+    let grace = exempt.and_then(|it| it.unenrolled_until);
+    let expiries = change.expiries.iter().flatten().map(|it| ("expiries", &it.until));
+    let mut ends = expiries
+        .chain(grace.iter().map(|end| ("exempt", end)))
+        .chain(change.old_server_until.iter().map(|end| ("old_server_until", end)));
+    let Some((field, end)) = ends.find(|(_, end)| matches!(End::parse(end), Ok(End::After(_)))) else {
+        return Ok(());
+    };
+    let reason = format!(
+        "a configuration file cannot contain the duration {end:?}, because each apply would restart it; \
+         use a date, or a time such as 2027-01-31T18:00:00Z"
+    );
+    Err(AdminError::field(field, reason))
+}
+
 /// The exemptions of `rules` for which `typed` has neither a date nor `never`.
 fn unnamed(typed: Option<&[ExemptionExpiry]>, rules: &PolicyRules) -> BTreeSet<Expiring> {
     let named: Vec<_> = typed.into_iter().flatten().flat_map(exemption).collect();
@@ -118,7 +137,7 @@ fn parse(state: &State, typed: &[ExemptionExpiry], rules: &PolicyRules) -> Resul
             return refuse(format!("specify only one expiry date for {one}"));
         }
         let (date, old) = (one.until.trim(), rules.end_of(&of));
-        let Some(until) = parse_end_date(state, "expiries", date, old)? else { continue };
+        let Some(until) = parse_end(state, "expiries", date, old)? else { continue };
         if !one.may_have_passed && Some(until) != old && until <= clock::now().max(state.time()) {
             return refuse(format!(
                 "the expiry date {date} is in the past; specify today or a later date"
@@ -173,7 +192,7 @@ pub(super) fn view(state: &State, expiry: &Expiry) -> ExemptionExpiry {
     ExemptionExpiry {
         exemption,
         name,
-        until: last_day(state, expiry.until),
+        until: end_text(state, expiry.until),
         may_have_passed: false,
     }
 }

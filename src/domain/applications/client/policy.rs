@@ -3,7 +3,7 @@
 use watchword_admin_kit::application::{group_factors, kind_of};
 use watchword_admin_kit::directory::{first_factor_text, resolve_first_factor};
 use watchword_admin_kit::group::name_check::group_not_found;
-use watchword_admin_kit::user::end_date::day_start;
+use watchword_admin_kit::user::exemption_end::DateMeaning;
 use watchword_admin_kit::{AdminError, Result};
 use watchword_api::{
     AllowedMethods, AttributeFilter, ClientType, ClientView, GroupMethods,
@@ -11,7 +11,6 @@ use watchword_api::{
     PolicyRulesView, TextOf, aaguid_text,
 };
 use watchword_base::clock;
-use watchword_base::date::Date;
 use watchword_core::client::reply_rule::ReplyPolicy;
 use watchword_core::client::{
     Client, ClientPolicy, Exemptions, FirstFactor, LdapClient, PORTAL, Pace, PasscodeInput,
@@ -22,7 +21,6 @@ use watchword_core::id::ClientId;
 use watchword_core::login::attempt::Asker;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
-use watchword_delivery::calendar;
 use watchword_radius::dictionary::Dictionary;
 
 use super::dictionary::names;
@@ -353,19 +351,15 @@ fn exemptions(state: &State, new: PolicyExemptions, old: Exemptions) -> Result<E
     Ok(Exemptions { disabled, undelivered, unenrolled_until: until.transpose()? })
 }
 
-/// Reads a day. It begins at midnight in the organisation's time zone.
-///
-/// Forms and scripts send back the date that they were shown. That must not move an `old` deadline
-/// that was set in another time zone.
-pub(super) fn parse_date(state: &State, date: &str, old: Option<Timestamp>) -> Result<Timestamp> {
-    let date = Date::parse(date).map_err(|error| AdminError::invalid(error.to_string()))?;
-    let unchanged = old.filter(|old| date_text(state, *old) == date.to_string());
-    Ok(unchanged.unwrap_or_else(|| day_start(state, date, 0)))
+/// Reads a deadline. A day begins at midnight in the organisation's time zone.
+pub(super) fn parse_date(state: &State, text: &str, old: Option<Timestamp>) -> Result<Timestamp> {
+    let deadline = DateMeaning::Deadline.parse(state, text, old);
+    deadline.map_err(|error| AdminError::invalid(error.to_string()))
 }
 
 /// The inverse of [`parse_date`].
 pub(super) fn date_text(state: &State, time: Timestamp) -> String {
-    calendar::date(time, &state.settings().user_time_zone())
+    DateMeaning::Deadline.text(state, time)
 }
 
 pub(crate) fn rules_view(state: &State, rules: &PolicyRules) -> PolicyRulesView {

@@ -128,7 +128,8 @@ async fn add_first_signing_key(caller: &Caller, state: &State, purpose: KeyPurpo
     let parts: [&[u8]; 2] = [common_name(purpose).as_bytes(), &authority.certificate];
     let id = SigningKeyId(caller.keys.short_digest("first signing key", &parts)?);
     // A copy of the request skips this change, so it must not count as one of the request's.
-    let context = ActorContext::new(caller.context.actor.clone(), &caller.context.from, None);
+    let context = ActorContext::new(caller.context.actor.clone(), &caller.context.from, None)
+        .with_ticket(caller.context.ticket.clone());
     match add_signing_key(&caller.with_context(context), id, purpose, None).await {
         Err(AdminError::Refused(Refusal::IdTaken)) => Ok(()),
         added => added,

@@ -1,7 +1,7 @@
 //! The users who are exempt from MFA at an application, or under a shared policy.
 
 use watchword_admin_kit::Caller;
-use watchword_admin_kit::user::end_date::last_day;
+use watchword_admin_kit::user::exemption_end::end_text;
 use watchword_api::{self as api, ExemptUserView};
 use watchword_base::clock;
 use watchword_core::client::ExemptionScope;
@@ -21,7 +21,7 @@ pub(crate) fn exempt_users(
     });
     let views = shown.map(|(user, scope, exemption)| ExemptUserView {
         username: state.own_name(user).to_string(),
-        until: exemption.until.map(|end| last_day(state, end)),
+        until: exemption.until.map(|end| end_text(state, end)),
         reason: exemption.reason.to_string(),
         policy: match scope {
             ExemptionScope::Client(_) => None,

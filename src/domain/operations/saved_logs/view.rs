@@ -91,7 +91,7 @@ impl SavedLogs {
             for (number, bytes) in (first..).zip(records) {
                 // Tombstones are no records.
                 let Some(record) = read_record(&bytes) else { continue };
-                if visibility.shows(number, &record)
+                if let Some(record) = visibility.shown(number, record)
                     && record.time().is_none_or(|time| time >= filter.since)
                 {
                     see(number, record);

@@ -8,6 +8,7 @@ use watchword_admin_kit::find::find_client;
 use watchword_admin_kit::mail::check_can_mail;
 use watchword_admin_kit::search::inventory::Activity;
 use watchword_admin_kit::user::end_date::{end_date_text, parse_end_date};
+use watchword_admin_kit::user::exemption_end::{end_text, parse_end};
 use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, BulkAction, BulkOptions, BulkSpec, JobDetails, JobOutcome, JobState, JobView,
@@ -207,7 +208,7 @@ impl Recipe {
             BulkAction::Leave => edit(ProfileEdit { leave: Vec::from_iter(group), ..unedited }),
             BulkAction::Block => {
                 let until = match options.until {
-                    Some(_) => end(state, options)?,
+                    Some(_) => end(state, options, parse_end_date)?,
                     None => state.default_block_ms().map(|ms| clock::now().plus_ms(ms)),
                 };
                 UserStep::Act(Action::Block { reason: reason()?, until })
@@ -224,7 +225,7 @@ impl Recipe {
             BulkAction::Exempt => UserStep::Act(Action::Exempt {
                 client: client()?,
                 reason: reason()?,
-                until: end(state, options)?,
+                until: end(state, options, parse_end)?,
             }),
             BulkAction::Unexempt => {
                 UserStep::Act(Action::Unexempt { client: client()?, only: None })
@@ -232,7 +233,7 @@ impl Recipe {
             BulkAction::Unlink => UserStep::Act(Action::Unlink),
             BulkAction::Delete => UserStep::Act(Action::Delete),
             BulkAction::SetEndDate => {
-                return Ok(Self::EndDate(end_date_text(state, end(state, options)?)));
+                return Ok(Self::EndDate(end_date_text(state, end(state, options, parse_end_date)?)));
             }
             BulkAction::RemoveMethods => {
                 return Ok(Self::Remove(removal(options)?, Activity::of(state)));
@@ -254,7 +255,8 @@ impl Recipe {
             Self::Same(UserStep::Act(Action::Exempt { client, reason, until })) => {
                 details.application = name(*client);
                 details.reason = Some(reason.clone());
-                details.until = Some(end_date_text(state, *until));
+                details.until =
+                    Some(until.map_or_else(|| api::NO_END_DATE.to_owned(), |it| end_text(state, it)));
             }
             Self::Same(UserStep::Act(Action::Unexempt { client, .. })) => {
                 details.application = name(*client);
@@ -314,11 +316,14 @@ fn check_used(action: BulkAction, options: &BulkOptions) -> Result<()> {
     }
 }
 
-/// The end of the last day in `options`. `None`: there is no end.
-fn end(state: &State, options: &BulkOptions) -> Result<Option<Timestamp>> {
+/// Reads a request's field, as [`parse_end`] does.
+type EndParser = fn(&State, &str, &str, Option<Timestamp>) -> Result<Option<Timestamp>>;
+
+/// The end in `options`. `None`: there is no end.
+fn end(state: &State, options: &BulkOptions, parse: EndParser) -> Result<Option<Timestamp>> {
     let date =
         options.until.as_deref().ok_or_else(|| AdminError::field("until", "enter an end date"))?;
-    let end = parse_end_date(state, "until", date, None)?;
+    let end = parse(state, "until", date, None)?;
     if end.is_some_and(|end| end <= clock::now()) {
         let reason = format!("the end date {date} is in the past; enter today or a later date");
         return Err(AdminError::field("until", reason));

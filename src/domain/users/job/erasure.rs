@@ -42,6 +42,11 @@ impl Job {
             return;
         }
         if state.history().erased().any(|(_, record)| record >= self.first_record) {
+            if let Some(ticket) = &mut self.ticket {
+                let shown = state.ticket_without_erased_names(ticket, self.first_record);
+                self.has_erased_rows |= *shown != **ticket;
+                *ticket = shown.to_string();
+            }
             for item in &mut self.items {
                 if item.is_unreadable() {
                     item.row.reason = Some(UNREADABLE.to_owned());

@@ -70,6 +70,9 @@ pub struct JobRequest {
     requester: Requester,
     /// The address of the requester.
     from: String,
+    /// The reason or ticket of the request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    ticket: Option<String>,
     /// `None`: all jobs.
     id: Option<String>,
     order: Order,
@@ -160,7 +163,8 @@ async fn order_job(jobs: &Jobs, caller: &Caller, id: String, order: Order) -> Re
 fn job_request(caller: &Caller, id: Option<String>, order: Order) -> Result<JobRequest> {
     let (requester, from) =
         (Requester::of(&caller.context.actor)?, caller.context.from.to_string());
-    Ok(JobRequest { requester, from, id, order })
+    let ticket = caller.context.ticket.as_deref().map(str::to_owned);
+    Ok(JobRequest { requester, from, ticket, id, order })
 }
 
 async fn jobs_at(
@@ -201,10 +205,11 @@ impl Jobs {
     /// that the requester may not see is treated as missing.
     #[compiled_here]
     pub async fn serve(&self, admin: &Caller, request: JobRequest) -> Result<Vec<JobView>> {
-        let JobRequest { requester, from, id, order } = request;
+        let JobRequest { requester, from, ticket, id, order } = request;
         let state = admin.state().await?;
         self.store.restore().await;
-        let worker = requester.acting(admin, &from);
+        let mut worker = requester.acting(admin, &from);
+        worker.context.ticket = ticket.map(Into::into);
         let mut views = Vec::new();
         for job in self.store.all() {
             let is_meant = id.as_ref().is_none_or(|id| *id == job.lock().id);
@@ -239,6 +244,9 @@ impl Jobs {
     ) -> Result<()> {
         let has_begun = begin(&mut job.lock())?;
         if has_begun {
+            if let Some(ticket) = &worker.context.ticket {
+                job.lock().ticket = Some(ticket.to_string());
+            }
             let (jobs, worker, shared) = (self.clone(), worker.clone(), job.clone());
             self.in_background(job, JobState::Stopped, async move {
                 jobs.run_job(&worker, &shared).await

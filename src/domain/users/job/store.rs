@@ -70,6 +70,8 @@ pub(super) struct SavedJob {
     details: JobDetails,
     #[serde(default)]
     sending: Option<SendingForecast>,
+    #[serde(default)]
+    ticket: Option<String>,
 }
 
 #[derive(Clone)]
@@ -81,6 +83,8 @@ pub(super) struct Job {
     pub(super) work: Work,
     pub(super) details: JobDetails,
     pub(super) sending: Option<SendingForecast>,
+    /// The reason or ticket of its changes: the latest that a request to prepare, start or undo it has given.
+    pub(super) ticket: Option<String>,
     /// The file of an import. It is not saved: without it, importing the file again counts as a new decision.
     pub(super) file: Option<FileDigest>,
     pub(super) owner: Requester,
@@ -156,6 +160,7 @@ impl Jobs {
             work,
             details: JobDetails::default(),
             sending: None,
+            ticket: caller.context.ticket.as_deref().map(str::to_owned),
             file: None,
             owner: owner.clone(),
             by: caller.caller_name(state).to_string(),
@@ -301,6 +306,7 @@ impl Job {
             Work::Bulk(..) => ChangeOrigin::Manual,
         };
         context.file = self.file;
+        context.ticket = self.ticket.as_deref().map(Into::into);
         context.job = Some(self.id.as_str().into());
         context
     }
@@ -324,6 +330,7 @@ impl Job {
             total: self.total,
             details: self.details.clone(),
             sending: self.sending.clone(),
+            ticket: self.ticket.clone(),
         }
     }
 
@@ -345,6 +352,7 @@ impl Job {
             total,
             details,
             sending,
+            ticket,
         } = saved;
         let was_running = state.is_active();
         let rested = CancellationToken::new();
@@ -354,6 +362,7 @@ impl Job {
             work,
             details,
             sending,
+            ticket,
             file: None,
             owner,
             by,
@@ -432,6 +441,7 @@ impl Job {
         (self.is_undo, self.total) = (true, self.items.len());
         self.file = None;
         self.sending = None;
+        self.ticket = None;
         self.notes.clear();
         self.run();
         Ok(true)

@@ -1,7 +1,7 @@
 //! Exempts single users from the second factor, and lists them.
 
 use watchword_admin_kit::find::find_client;
-use watchword_admin_kit::user::end_date::{last_day, parse_end_date};
+use watchword_admin_kit::user::exemption_end::{end_text, parse_end};
 use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, ExemptionTarget, UserExemptionSpec, UserExemptionView};
 use watchword_base::{clock, compiled_here};
@@ -46,7 +46,7 @@ impl Handler<api::ExemptUser> for Users {
         let UserExemptionSpec { application, policy, until: date, reason } = op.body;
         let scope = find_scope(&state, ExemptionTarget { application, policy })?;
         let exemption = UserExemption {
-            until: parse_end_date(&state, "until", &date, None)?,
+            until: parse_end(&state, "until", &date, None)?,
             reason: reason.trim().into(),
             by: caller.caller_name(&state),
         };
@@ -111,7 +111,7 @@ fn view(
         username: state.own_name(user).to_string(),
         application,
         policy,
-        until: exemption.until.map(|end| last_day(state, end)),
+        until: exemption.until.map(|end| end_text(state, end)),
         reason: exemption.reason.to_string(),
         granted_by: exemption.by.to_string(),
         not_in_group_at,

@@ -223,8 +223,9 @@ fn a_deadline_is_a_date_in_the_time_zone_of_the_organisation() {
 
         // Neither another zone nor sending back the date that is shown moves the deadline.
         at.set("user.time_zone", "Pacific/Honolulu").await;
-        assert_eq!(vpn(&at).await.exempt, "unenrolled:2027-01-16");
-        at.edit_client("vpn", |it| it.exempt = text("disabled,unenrolled:2027-01-16")).await.done();
+        assert_eq!(vpn(&at).await.exempt, "unenrolled:2027-01-17T06:00:00Z");
+        let exempt = text("disabled,unenrolled:2027-01-17T06:00:00Z");
+        at.edit_client("vpn", |it| it.exempt = exempt).await.done();
 
         // 2027-01-17T06:00:00Z.
         let midnight_in_chicago = 1_800_165_600_000;

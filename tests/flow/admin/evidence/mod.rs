@@ -1,5 +1,6 @@
 //! Evidence: protected logs, reports for any period, reverting a misuse, and restoring a user.
 
+mod mfa_notice;
 mod report;
 mod restore;
 mod retention;

@@ -58,7 +58,7 @@ pub(super) struct PolicyArgs {
     #[arg(long, value_name = "none|DIRECTORY")]
     old_server: Option<String>,
     /// Date on which forwarding to the legacy MFA server stops, such as 2027-03-31, in the time zone of the
-    /// user.time_zone setting
+    /// user.time_zone setting; or a duration, such as 2h
     #[arg(long, value_name = "DATE")]
     old_server_until: Option<String>,
     /// RADIUS attribute that contains the user's IP address, such as PaloAlto-Client-Source-IP [default:

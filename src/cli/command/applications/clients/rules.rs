@@ -35,7 +35,7 @@ pub(crate) struct RulesArgs {
     passkey_models: Option<Vec<String>>,
     /// Users exempt from MFA: disabled (disabled users, who are otherwise denied), undelivered (users with no token or
     /// app, while no provider is reachable), unenrolled (users who have never enrolled, until DATE starts in the
-    /// time zone of the user.time_zone setting) [default: none]
+    /// time zone of the user.time_zone setting, or for a duration, such as unenrolled:2h) [default: none]
     #[arg(long, value_name = "none|disabled,undelivered,unenrolled:DATE")]
     exempt: Option<TextOf<PolicyExemptions>>,
     /// How long to remember MFA after a successful sign-in; 0s requires MFA every time [default: 0s]
@@ -53,9 +53,10 @@ pub(crate) struct RulesArgs {
     /// Replaces the current list; an empty value clears it
     #[arg(long = "deny-network", value_name = "CIDR")]
     denied_networks: Option<Vec<String>>,
-    /// Last day of an exemption, such as password-only=2027-03-31, in the time zone of the user.time_zone setting.
-    /// Exemptions: password-only, group:NAME, trusted-network:CIDR, unknown-users, disabled, undelivered. Can be
-    /// repeated. Replaces the current list; EXEMPTION=never sets no date
+    /// Last day of an exemption, such as password-only=2027-03-31, in the time zone of the user.time_zone setting;
+    /// or a duration, such as password-only=2h; or an RFC 3339 time. Exemptions: password-only, group:NAME,
+    /// trusted-network:CIDR, unknown-users, disabled, undelivered. Can be repeated. Replaces the current list;
+    /// EXEMPTION=never sets no date
     #[arg(long = "expire", value_name = "EXEMPTION=DATE", value_parser = parse_expiry)]
     expiries: Option<Vec<ExemptionExpiry>>,
 }
@@ -87,7 +88,7 @@ impl RulesArgs {
 fn parse_expiry(text: &str) -> Result<ExemptionExpiry, &'static str> {
     let (what, until) = text
         .rsplit_once('=')
-        .ok_or("use the format EXEMPTION=DATE, such as password-only=2027-03-31")?;
+        .ok_or("use the format EXEMPTION=DATE, such as password-only=2027-03-31 or password-only=2h")?;
     let (word, name) = what.split_once(':').map_or((what, None), |(word, name)| (word, Some(name)));
     let exemption = match word {
         "password-only" => ExpiringExemption::PasswordOnly,

@@ -49,8 +49,8 @@ pub struct BulkArgs {
     /// Reason for block, unblock, bypass, hold and exempt, or the text of a note
     #[arg(long, visible_alias = "text")]
     reason: Option<String>,
-    /// Last day for set-end-date, exempt and block, as YYYY-MM-DD, or `never` [default for block: never, or
-    /// the block.days setting]
+    /// Last day for set-end-date, exempt and block, as YYYY-MM-DD, or `never`; for exempt, also a duration, such
+    /// as 2h [default for block: never, or the block.days setting]
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
     /// Application for exempt and unexempt

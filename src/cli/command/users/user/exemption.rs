@@ -30,7 +30,8 @@ pub struct ExemptArgs {
     user: String,
     #[command(flatten)]
     target: TargetArgs,
-    /// Last day of the exemption, as YYYY-MM-DD in the time zone of the user.time_zone setting, or `never`
+    /// Last day of the exemption, as YYYY-MM-DD in the time zone of the user.time_zone setting; a duration,
+    /// such as 2h; or `never`
     #[arg(long, value_name = "DATE")]
     until: String,
     /// Reason to record with the exemption and in the audit log

@@ -8,7 +8,7 @@ use watchword_sign_in::PageError;
 
 use crate::console::application::group_rule::{GroupRules, NEW_RULE, field_of};
 use crate::console::application::policy::PolicyChoices;
-use crate::console::component::{Changes, Field};
+use crate::console::component::{Changes, Field, end};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::segment;
 
@@ -54,8 +54,8 @@ const SWITCHES: [Switch; 4] = [
 /// Puts a date behind each exemption that `fields` offer.
 pub(super) fn add_fields(fields: &mut Vec<Field>, now: &ClientView, choices: PolicyChoices) {
     let date = |of: &str, label: &str, expiry: Option<&ExemptionExpiry>| {
-        Field::date(&date_of(of), label)
-            .hint("Optional. The exemption expires at the end of this day in your organisation's time zone.")
+        Field::end(&date_of(of), label)
+            .hint("Optional. The exemption expires at the end of this day in your organisation's time zone, or after the selected duration.")
             .value(expiry.map_or("", |expiry| expiry.until.as_str()))
     };
     for Switch { exemption, field, on, label } in SWITCHES {
@@ -112,7 +112,7 @@ pub(super) fn read(
         }
         if !day.is_empty() {
             // Both begin with the year, so they compare as text.
-            if day < cx.caller.today {
+            if end::is_date(&day) && day < cx.caller.today {
                 return Err(PageError::refused("select today or a later date").in_field(&field));
             }
             expiry.until = day;

@@ -25,7 +25,7 @@ pub(super) fn fields(now: &ClientView, directories: &[DirectoryView]) -> Vec<Fie
             .hint("Your legacy MFA server, added as a RADIUS directory. It verifies both the password \
              and the second factor.")
             .value(old.map_or(NONE, |old| &*old.directory)),
-        Field::date("old_server_until", "Migration deadline")
+        Field::end("old_server_until", "Migration deadline")
             .hint("Starting on this date in your organisation's time zone, users who have not enrolled are denied access.")
             .value(old.and_then(|old| old.until.as_deref()).unwrap_or_default()),
     ]

@@ -175,7 +175,7 @@ impl PolicyChoices {
             let newcomers = newcomers.into_iter().flatten();
             fields.extend([
                 Field::radios("unenrolled", "Unenrolled users", newcomers).value(newcomer),
-                Field::date("grace_ends", "Enrolment deadline")
+                Field::end("grace_ends", "Enrolment deadline")
                     .hint("The grace period ends when this date starts in your organisation's time zone.")
                     .value(day)
                     .only_if("unenrolled", "grace"),

@@ -32,7 +32,8 @@ use crate::console::shared::url::address;
 use crate::console::shared::{csv_export, days};
 
 /// The parameters that select changes.
-const FILTERS: [&str; 7] = ["user", "by", "action", "since", "since-zone", "until", "until-zone"];
+const FILTERS: [&str; 8] =
+    ["user", "by", "action", "ticket", "since", "since-zone", "until", "until-zone"];
 /// The most rows of a page, and the most bytes of their cells.
 const ROWS: usize = 50;
 const ROWS_BYTES_MAX: usize = 24_000;
@@ -116,6 +117,7 @@ fn filter(cx: &ConsoleRequest) -> Form {
         Field::text("user", "Target user"),
         Field::text("by", "Initiated by"),
         Field::choice("action", "Category", kinds),
+        Field::text("ticket", "Ticket"),
         Field::date("since", "Start date"),
         Field::date("until", "End date"),
     ];
@@ -130,7 +132,8 @@ fn selection(filter: &FormData) -> Result<AuditQuery, Mistake> {
     if since.zip(until).is_some_and(|(since, until)| until <= since) {
         return Err(Mistake { field: "until", text: "the end date is before the start date" });
     }
-    Ok(AuditQuery { user, by, action, since, until, ..AuditQuery::default() })
+    let ticket = filter.text("ticket");
+    Ok(AuditQuery { user, by, action, ticket, since, until, ..AuditQuery::default() })
 }
 
 /// The latest of these changes that a page has room for.

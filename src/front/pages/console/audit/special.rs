@@ -61,6 +61,7 @@ pub(super) fn context(FieldView { field, after, .. }: &FieldView) -> Option<Stri
     let after = after.as_deref()?;
     match &**field {
         "job" => Some("Part of a bulk job.".to_owned()),
+        "ticket" => Some(format!("Ticket: “{after}”.")),
         "reverts" => Some(format!("Reverts audit log entry {after}.")),
         "revoked" => Some(format!("Sessions, links or API keys revoked: {after}.")),
         _ => None,

@@ -17,7 +17,7 @@ use std::ops::RangeInclusive;
 use askama::Template;
 use watchword_api::Country;
 
-use crate::console::component::Component;
+use crate::console::component::{Component, end};
 use crate::console::people::import::FILE_BYTES_MAX;
 use crate::console::shared::form_data::FormData;
 
@@ -59,6 +59,8 @@ pub(super) enum FieldKind {
         is_folder: bool,
     },
     Lines,
+    /// See [`end`].
+    End,
     Choice(Vec<FieldOption>),
     Countries(Vec<FieldOption>),
     Cards(Vec<FieldOption>),
@@ -169,6 +171,11 @@ impl Field {
     /// A day. Its value has the form `2027-01-31`.
     pub(crate) fn date(name: &str, label: &str) -> Self {
         Self::new(name, label, FieldKind::Input("date"))
+    }
+
+    /// The end of an exemption: a date, or a duration. The nodes read its value.
+    pub(crate) fn end(name: &str, label: &str) -> Self {
+        Self::new(name, label, FieldKind::End)
     }
 
     /// A time of day. Its value has the form `09:15`.
@@ -352,6 +359,18 @@ impl Field {
 
     fn id(&self) -> String {
         format!("{}-{}", self.form, self.name)
+    }
+
+    fn has_date(&self) -> bool {
+        end::is_date(&self.value)
+    }
+
+    fn duration_name(&self) -> String {
+        format!("{}{}", self.name, end::SUFFIX)
+    }
+
+    fn durations(&self) -> Vec<FieldOption> {
+        end::options(&self.value)
     }
 
     fn is_chosen(&self, option: &FieldOption) -> bool {

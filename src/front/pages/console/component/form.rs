@@ -14,6 +14,8 @@ use crate::console::shared::request::ConsoleRequest;
 
 /// The field with the values that a form was first shown with.
 const SEEN: &str = "seen";
+/// The field of each form that is posted, whose text goes into the audit log.
+pub(crate) const TICKET: &str = "ticket";
 
 /// Fields, and a button.
 #[derive(Template)]
@@ -23,6 +25,8 @@ pub(crate) struct Form {
     method: &'static str,
     to: String,
     fields: Vec<Field>,
+    /// The ticket that was typed, also in an earlier step.
+    ticket: String,
     button: String,
     tone: &'static str,
     second_button: Option<SecondButton>,
@@ -70,6 +74,7 @@ impl Form {
             method: "post",
             to: cx.here(),
             fields: fields.into_iter().collect(),
+            ticket: cx.form().get(TICKET).to_owned(),
             button: button.into(),
             tone: "",
             second_button: None,
@@ -208,6 +213,11 @@ impl Form {
     /// The fields, with what a refusal adds to them.
     fn shown_fields(&self) -> Vec<Field> {
         let mut fields = self.fields.clone();
+        // The bar above a table only leads to the next step.
+        if self.method == "post" && self.class != "bulk" {
+            let ticket = Field::text(TICKET, "Ticket or justification");
+            fields.push(ticket.hint("Optional. Stored in the audit log.").value(self.ticket.as_str()));
+        }
         let refusal = self.refusal.get().filter(|_| self.is_sent);
         if let Some(refusal) = refusal {
             refusal.mark(&mut fields);

@@ -3,6 +3,7 @@
 
 mod action;
 mod chart;
+pub(super) mod end;
 mod field;
 mod form;
 mod impact;
@@ -21,7 +22,7 @@ use askama::Template;
 pub(super) use action::{Action, Actions};
 pub(super) use chart::Chart;
 pub(super) use field::{Field, FieldOption};
-pub(super) use form::{Changes, Form, Mistake};
+pub(super) use form::{Changes, Form, Mistake, TICKET};
 pub(super) use impact::Impact;
 pub(super) use ordered_list::{ItemOrder, OrderedItem, OrderedList};
 pub(super) use progress_chart::ProgressChart;

@@ -89,7 +89,7 @@ async fn detail_fields(cx: &ConsoleRequest, action: BulkAction) -> Result<Vec<Fi
             vec![Field::date("until", "End date").hint("Leave blank for no end date.")]
         }
         BulkAction::Exempt => {
-            vec![application().await?, reason(), Field::date("until", "Last day").required()]
+            vec![application().await?, reason(), Field::end("until", "Last day")]
         }
         BulkAction::Unexempt => vec![application().await?],
         BulkAction::RemoveMethods => {

@@ -73,8 +73,8 @@ async fn add(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         Field::choice("target", "Applies to", targets).sent_as(&["application", "policy"]),
         Field::radios("ends", "Expiry", [("date", "On a date"), ("never", "No end date")])
             .value("date"),
-        Field::date("until", "End date")
-            .hint("The exemption expires at the end of this day.")
+        Field::end("until", "End date")
+            .hint("The exemption expires at the end of this day, or after the selected duration.")
             .value(proposed_end(&cx.caller.today).unwrap_or_default())
             .only_if("ends", "date"),
         Field::text("reason", "Reason").hint("For example, a ticket number.").required(),

@@ -32,7 +32,7 @@ async fn choose(cx: ConsoleRequest) -> PageResult {
         } else {
             "invitation"
         }),
-        Field::date("deadline", "Enrolment deadline")
+        Field::end("deadline", "Enrolment deadline")
             .hint("Until this date starts, a stolen password is enough to enrol a method.")
             .sent_as(&["exempt"])
             .value(deadline.unwrap_or_default())

@@ -1,0 +1,168 @@
+//! Whether a change has turned MFA off for somebody, or keeps it off for longer.
+//!
+//! This compares the states before and after, so it does not matter which command has made the change.
+//! Remembered sign-ins, bypasses and access passes do not count: each follows a second factor, or ends soon.
+
+use std::sync::Arc;
+
+use super::gap::Exception;
+use crate::client::{Client, ClientPolicy, ExemptionScope, SecondFactor};
+use crate::id::{ClientId, GroupId, UserId};
+use crate::persistent_map::changes;
+use crate::state::State;
+use crate::time::Timestamp;
+use crate::user::User;
+
+/// What decides whether one user needs MFA. It spares a change of a user the copy of the whole state.
+pub(crate) struct UserBaseline {
+    id: UserId,
+    user: Arc<User>,
+    exemptions: Vec<(ExemptionScope, Option<Timestamp>)>,
+}
+
+/// A group under any name. A policy of an earlier release may name one that does not exist.
+#[derive(PartialEq)]
+enum GroupKey<'a> {
+    Id(GroupId),
+    Unknown(&'a str),
+}
+
+/// An exception of one application, in the state that has it.
+struct Rule<'a> {
+    state: &'a State,
+    policy: &'a ClientPolicy,
+    exception: Exception,
+    until: Option<Timestamp>,
+}
+
+impl State {
+    /// Whether somebody needs no MFA who did in the state `earlier`, now or at a later time.
+    pub(crate) fn has_turned_mfa_off(&self, earlier: &Self) -> bool {
+        let users = changes(&earlier.users, &self.users).map(|change| *change.key);
+        let exempt = changes(&earlier.user_exemptions, &self.user_exemptions).map(|it| it.key.0);
+        changes(&earlier.clients, &self.clients).any(|it| self.opens_client(earlier, *it.key))
+            || self.has_new_campaign_grace(earlier)
+            || users
+                .chain(exempt)
+                .filter_map(|id| earlier.user_baseline(id))
+                .any(|baseline| self.has_turned_mfa_off_for(&baseline, earlier))
+    }
+
+    /// What [`Self::has_turned_mfa_off_for`] compares with. `None`: there is no such user.
+    pub(crate) fn user_baseline(&self, id: UserId) -> Option<UserBaseline> {
+        let user = self.user(id)?.clone();
+        let exemptions = self.exemptions_of(id).map(|(scope, it)| (scope, it.until)).collect();
+        Some(UserBaseline { id, user, exemptions })
+    }
+
+    /// The same for one user, who was `old` under the policies of `earlier`.
+    pub(crate) fn has_turned_mfa_off_for(&self, old: &UserBaseline, earlier: &Self) -> bool {
+        let Some(user) = self.user(old.id) else { return false };
+        let is_exempt_longer = self.exemptions_of(old.id).any(|(scope, new)| {
+            let mut known = old.exemptions.iter().filter(|(other, _)| *other == scope);
+            new.lasts(self.time) && !known.any(|(_, until)| lasts_as_long(*until, new.until))
+        });
+        if is_exempt_longer || user.profile.groups == old.user.profile.groups {
+            return is_exempt_longer;
+        }
+        self.clients().any(|(id, client)| {
+            let needed_mfa = earlier
+                .client(id)
+                .is_some_and(|it| *it.policy.second_factor_for(&old.user) != SecondFactor::None);
+            needed_mfa
+                && *client.policy.second_factor_for(user) == SecondFactor::None
+                && client.is_open_to(user)
+        })
+    }
+
+    fn opens_client(&self, earlier: &Self, id: ClientId) -> bool {
+        let Some(new) = self.client(id) else { return false };
+        let rules = self.rules_without_mfa(id, new, self.time);
+        let Some(old) = earlier.client(id) else { return !rules.is_empty() };
+        let old_rules = earlier.rules_without_mfa(id, old, self.time);
+        let is_password_only = new.policy.second_factor == SecondFactor::None;
+        rules.iter().any(|rule| !old_rules.iter().any(|known| known.covers(rule)))
+            || (is_password_only && admits_more((earlier, old), (self, new)))
+            || (new.policy.shared != old.policy.shared && self.has_exempt_users(&new.policy))
+    }
+
+    fn rules_without_mfa<'a>(
+        &'a self,
+        id: ClientId,
+        client: &'a Client,
+        now: Timestamp,
+    ) -> Vec<Rule<'a>> {
+        self.exceptions_of(id, client, now)
+            .into_iter()
+            .filter(|(exception, _)| turns_mfa_off(exception))
+            .map(|(exception, until)| Rule { state: self, policy: &client.policy, exception, until })
+            .collect()
+    }
+
+    fn has_exempt_users(&self, policy: &ClientPolicy) -> bool {
+        let Some(shared) = policy.shared.map(ExemptionScope::Policy) else { return false };
+        self.user_exemptions().any(|(_, scope, it)| scope == shared && it.lasts(self.time))
+    }
+
+    fn group_key<'a>(&self, name: &'a str) -> GroupKey<'a> {
+        self.group_by_name(name).map_or(GroupKey::Unknown(name), |(id, _)| GroupKey::Id(id))
+    }
+}
+
+impl Rule<'_> {
+    /// Whether it lets in everybody whom `new` does, for at least as long.
+    fn covers(&self, new: &Rule<'_>) -> bool {
+        use Exception::{Group, PasswordOnly, TrustedNetwork, Undelivered, Unenrolled};
+        let includes = match (&self.exception, &new.exception) {
+            (PasswordOnly, Group(_) | TrustedNetwork(_) | Unenrolled | Undelivered) => true,
+            (TrustedNetwork(whole), TrustedNetwork(part)) => whole.contains(part),
+            (Group(one), Group(other)) => self.state.group_key(one) == new.state.group_key(other),
+            (one, other) => one == other,
+        };
+        let still_excluded = new.excluded_groups();
+        includes
+            && lasts_as_long(self.until, new.until)
+            && self.excluded_groups().iter().all(|group| still_excluded.contains(group))
+    }
+
+    /// The groups whose overrides come first, and require MFA.
+    fn excluded_groups(&self) -> Vec<GroupKey<'_>> {
+        let own = match &self.exception {
+            Exception::PasswordOnly => None,
+            Exception::Group(name) => Some(name),
+            _ => return Vec::new(),
+        };
+        let before = self.policy.second_factor_of.iter().take_while(|(name, _)| Some(name) != own);
+        before
+            .filter(|(_, methods)| *methods != SecondFactor::None)
+            .map(|(name, _)| self.state.group_key(name))
+            .collect()
+    }
+}
+
+fn turns_mfa_off(exception: &Exception) -> bool {
+    match exception {
+        Exception::PasswordOnly
+        | Exception::Group(_)
+        | Exception::TrustedNetwork(_)
+        | Exception::UnknownUsers
+        | Exception::DisabledUsers
+        | Exception::Unenrolled
+        | Exception::Undelivered
+        | Exception::OldServer => true,
+        Exception::Remembered | Exception::Browser | Exception::Burst => false,
+    }
+}
+
+/// Whether the application allows groups that it did not allow before.
+fn admits_more((earlier, old): (&State, &Client), (state, new): (&State, &Client)) -> bool {
+    let known: Vec<_> = old.allowed_groups().iter().map(|it| earlier.group_key(it)).collect();
+    let groups = new.allowed_groups();
+    !known.is_empty()
+        && (groups.is_empty() || groups.iter().any(|it| !known.contains(&state.group_key(it))))
+}
+
+/// `None` is never.
+fn lasts_as_long(one: Option<Timestamp>, other: Option<Timestamp>) -> bool {
+    one.is_none_or(|one| other.is_some_and(|other| other <= one))
+}
