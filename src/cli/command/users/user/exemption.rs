@@ -68,6 +68,7 @@ pub(super) fn add(args: ExemptArgs) -> Done {
     let body = UserExemptionSpec { application, policy, until, reason };
     let added = node.call(ExemptUser { user, body })?;
     let end = match &added.until {
+        Some(time) if time.contains('T') => format!("until {time}"),
         Some(day) => format!("until the end of {day}"),
         None => "with no end date".to_owned(),
     };
