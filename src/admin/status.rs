@@ -37,6 +37,7 @@ impl Admin {
         let mut status = StatusView {
             data_keys_held: self.keys.ids().len(),
             alerts: self.own_alerts(&state),
+            directories: self.directory_health(&state),
             radius: radius_listeners(self, &state),
             ldap: ldap_listeners(self, &state),
             api: api_listener(self, &state),

@@ -19,7 +19,7 @@ use crate::out_of_band::call::Calls;
 use crate::retry::Retries;
 use crate::web::WebTokens;
 use crate::{
-    Backends, Decider, Deputy, Factors, GatewayMonitor, Limits, Observations, PagePorts,
+    Backends, Decider, Deputy, DirectoryAccess, Factors, GatewayMonitor, Limits, Observations, PagePorts,
     PasswordVerifierPool, Prompts, RadiusClients, RecentErrors, Replies, Tickets, Verifier,
 };
 
@@ -40,6 +40,8 @@ pub struct LoginParts {
     pub(crate) node: NodeParts,
     /// Reads the state and proposes.
     pub decider: Decider,
+    /// Asks directories, from this node or through another.
+    pub directories: Arc<DirectoryAccess>,
     /// Counts and logs.
     pub observations: Arc<Observations>,
     /// Verifies and hashes passwords, PINs and passkeys.
@@ -70,6 +72,7 @@ pub struct LoginParts {
 pub(crate) struct NodeParts {
     pub(crate) keys: Arc<Keyring>,
     pub(crate) backends: Backends,
+    pub(crate) directories: Arc<DirectoryAccess>,
     pub(crate) passwords: PasswordVerifierPool,
     pub(crate) page_ports: Arc<OnceLock<PagePorts>>,
     pub(crate) write_limits: Arc<WriteLimits>,
@@ -93,8 +96,10 @@ impl Logins {
         backends: Backends,
         passwords: PasswordVerifierPool,
     ) -> Self {
+        let decider = Decider::new(cluster.clone(), None);
         let node = NodeParts {
             keys,
+            directories: Arc::new(DirectoryAccess::new(&decider, &backends.directories)),
             backends,
             passwords,
             page_ports: Arc::default(),
@@ -105,7 +110,7 @@ impl Logins {
             recent_errors: Arc::default(),
             gateways: Arc::new(GatewayMonitor::new(&cluster)),
         };
-        Self::assemble(node, Decider::new(cluster, None))
+        Self::assemble(node, decider)
     }
 
     /// Logins that `fork` decides.
@@ -129,6 +134,7 @@ impl Logins {
             deputy: Deputy::new(&decider),
             web: Arc::new(WebTokens::new(&node, &decider, &observations, &tickets)),
             radius_clients: RadiusClients::new(&node, &decider),
+            directories: node.directories.clone(),
             fork: RwLock::default(),
             node,
             decider,

@@ -5,18 +5,23 @@
 //! directory's revision. This crate decides nothing and counts nothing. If a directory cannot be
 //! asked, that is neither a yes nor a no.
 
+mod condition;
+mod contact;
 mod failover;
 mod ldap;
 mod name;
 mod password_change;
 mod radius;
 mod relayed;
+mod remote;
 mod winbind;
 
 use std::collections::HashMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+pub use condition::{Condition, Diagnosis};
+pub use contact::Contact;
 pub use ldap::bind::{
     BindAccount, BindMessage, BindPerson, BindReply, BindResult, ConnectedServer,
     DirectoryConnection, PreparedBind,
@@ -32,10 +37,12 @@ pub use ldap::{
     alias_target, check_filter, check_user_attribute, control,
 };
 pub use ldap::{DirectoryUser, Dn, EntryRef, Location, Lockout, NameOwner, message, response};
+pub use ldap::{compares_names, is_searched};
 pub use ldap3::dn_escape;
 pub use name::without_domain;
 pub use password_change::{NewPasswordError, PasswordReplacement, changes_passwords};
 pub use relayed::{Relayed, RelayedReply};
+pub use remote::{RemoteAccountQuestion, RemoteQuestion, RemoteReplacement};
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 use watchword_base::compiled_here;
@@ -90,7 +97,7 @@ pub struct Continuation {
 }
 
 /// What a directory replies.
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Reply {
     /// The answer.
     pub answer: Answer,
@@ -127,7 +134,7 @@ impl From<Answer> for Reply {
 }
 
 /// A directory's answer to a name and a password.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Answer {
     /// The password is right.
     Right,
@@ -136,7 +143,7 @@ pub enum Answer {
     /// The directory does not know the user.
     Unknown,
     /// The user may not log in, whatever the password.
-    Refused(Reason),
+    Refused(#[serde(with = "remote::refusal")] Reason),
     /// The directory asks the user a question.
     Asks,
     /// The directory cannot check what the client has sent instead of a password.
@@ -198,6 +205,16 @@ pub enum DirectoryError {
         #[source]
         source: Box<ServerError>,
     },
+    /// This node knows that it cannot ask the directory, and no other node has answered for it.
+    #[error("directory {directory:?} is not responding: {reason}")]
+    Unavailable {
+        /// Its name.
+        directory: Arc<str>,
+        /// What went wrong, here or at the other node.
+        reason: String,
+        /// See [`Self::is_of_request`].
+        is_of_request: bool,
+    },
     /// The directory does not have the server that should answer.
     #[error("server not found in directory {0:?}")]
     NoServer(Arc<str>),
@@ -257,6 +274,9 @@ impl DirectoryError {
     /// Whether this login is the reason: its request cannot be sent, or the answer to it cannot be
     /// read. Other logins may succeed.
     pub fn is_of_request(&self) -> bool {
+        if let Self::Unavailable { is_of_request, .. } = self {
+            return *is_of_request;
+        }
         matches!(
             self,
             Self::Unreachable { source, .. } if matches!(
@@ -298,7 +318,7 @@ impl Directories {
         Self::dialling(keys, certificate, over_tcp())
     }
 
-    /// The same, but `dial` opens the connections to RADIUS servers over TLS.
+    /// The same, but `dial` opens the connections to LDAP servers, and to RADIUS servers over TLS.
     pub fn dialling(
         keys: Arc<Keyring>,
         certificate: Option<Arc<ServerCertificate>>,
@@ -595,7 +615,7 @@ impl Directories {
         };
         let client = match &directory.kind {
             DirectoryKind::Ldap(settings) => {
-                let client = ldap::LdapDirectory::new(name(), settings, secret)
+                let client = ldap::LdapDirectory::new(name(), settings, secret, self.dial.clone())
                     .map_err(|source| DirectoryError::Trust { directory: name(), source })?;
                 DirectoryClient::Ldap(Arc::new(client))
             }

@@ -1,5 +1,6 @@
 //! A user's own change of a password at a directory: whether it is possible, and how it ends.
 
+use serde::{Deserialize, Serialize};
 use watchword_base::compiled_here;
 use watchword_core::directory::{Bind, Directory, DirectoryKind, Security};
 use watchword_core::id::DirectoryId;
@@ -20,7 +21,7 @@ pub struct PasswordReplacement<'a> {
 }
 
 /// Why a password was not changed. The texts are for its user.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 pub enum NewPasswordError {
     /// It has fewer characters than this.
     #[error("This password is too short. Use at least {0} characters.")]

@@ -7,6 +7,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
 use watchword_base::text::sent;
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::mschap::{Login, MschapRequest};
@@ -16,7 +17,7 @@ use zeroize::Zeroizing;
 
 /// What a client sends besides name and password. Empty if no directory speaks the client's
 /// protocol.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Relayed(Vec<u8>);
 
 impl Relayed {
@@ -80,7 +81,7 @@ impl Relayed {
 
 /// What a directory sends to the client, in the client's protocol; see [`watchword_radius::relay`].
 /// It may contain keys.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RelayedReply(Arc<Zeroizing<Vec<u8>>>);
 
 impl RelayedReply {

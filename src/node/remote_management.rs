@@ -22,6 +22,9 @@ pub(crate) fn beside(
             match PeerRequest::read(&request) {
                 PeerRequest::Note(question) => logins.deputy.answer_note(question).await,
                 PeerRequest::EapRound(round) => radius.answer_forwarded(round).await,
+                PeerRequest::Directory(work) => {
+                    logins.verifier.answer_directory_request(work).await
+                }
                 PeerRequest::Management(task) => admin.serve_peer(caller, task).await,
             }
         }

@@ -43,7 +43,8 @@ impl Admin {
             let age = self.reach.deliveries.idle_time_of(provider.0)?;
             Some(with_last_seen(AlertCode::DeliveryFailed.about(name, text), age))
         });
-        let syslog = self.services.syslog.failure().map(|why| {
+        let failure = self.services.syslog.failure().or_else(|| self.services.accounting.failure());
+        let syslog = failure.map(|why| {
             let server = state.settings().syslog_server();
             let text = format!("Cannot send events to syslog server {server}: {why}.");
             AlertCode::SyslogUnavailable.about(&server, text)
@@ -57,6 +58,7 @@ impl Admin {
             .chain(rejected_logout_alerts(self, &self.services.request_log.logouts, state))
             .chain(self.services.declaration.alert(self, state));
         let alerts = alerts.chain(self.overload_alert()).chain(self.slow_directory_alerts(state));
+        let alerts = alerts.chain(self.forwarding_alerts(state));
         with_service_account_alerts(self, state, alerts.chain(self.spray_alert()).collect())
     }
 

@@ -1,6 +1,7 @@
 //! Operations about the nodes.
 
 pub(crate) mod backup_schedule;
+pub(crate) mod directory_health;
 pub(crate) mod headroom;
 pub(crate) mod join_command;
 pub(crate) mod kept_revocation;

@@ -144,6 +144,9 @@ pub struct StatusView {
     /// What has lately failed at this node: directories, providers, gateways.
     #[serde(default)]
     pub alerts: Vec<AlertView>,
+    /// How the directories that this node has asked are doing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub directories: Vec<crate::DirectoryHealthView>,
     /// The data that this node gets or sends so that a node catches up.
     #[serde(default)]
     #[schemars(skip_serializing_if = "Vec::is_empty")]

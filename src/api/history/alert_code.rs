@@ -63,10 +63,12 @@ alert_codes! {
     RecoveryKeyUnsaved = "recovery_key_unsaved", Backup: "Recovery key not saved";
     SyslogUnavailable = "syslog_unavailable", Syslog: "Syslog server unavailable";
     DirectoryUnavailable = "directory_unavailable", Directory: "Directory unavailable";
+    DirectoryForwarded = "directory_forwarded", Directory: "Directory reached through another node";
     DirectorySlow = "directory_slow", Directory: "Slow directory";
     ServiceAccountRejected = "service_account_rejected", Directory: "Service account rejected";
     ServiceAccountPasswordExpired = "service_account_password_expired", Directory: "Service account password expired";
     ServiceAccountPasswordExpiring = "service_account_password_expiring", Certificate: "Service account password expiring";
+    PreviousSecretExpiring = "previous_secret_expiring", Certificate: "Previous shared secret expiring";
     ApiKeyHeld = "api_key_held", Certificate: "API key needs a new owner";
     DeliveryFailed = "delivery_failed", Provider: "Delivery failed";
     SharedSecretMismatch = "shared_secret_mismatch", Gateway: "Shared secret mismatch";

@@ -92,7 +92,7 @@ impl ApiSignIns<'_> {
         let Account { directory, entry, name } = self.directory_of(request, old)?;
         let change = PasswordReplacement { name: &name, entry, old: &old.password, new };
         let changing =
-            self.backends.directories.change_password(old.directory, &directory, &change);
+            self.directories.change_password(old.directory, &directory, &change);
         let changed = changing.await.map_err(|error| self.observations.directory_failed(error))?;
         // An earlier try may have changed it, and have lost the answer.
         let was_changed = changed == Err(NewPasswordError::CurrentWrong)
@@ -117,7 +117,7 @@ impl ApiSignIns<'_> {
             is_stranger: false,
             cluster: self.decider.look(|state| state.nodes().cluster()),
         };
-        let reply = self.backends.directories.check(old.directory, &directory, &question).await?;
+        let reply = self.directories.check(old.directory, &directory, &question).await?;
         Ok(reply.answer == Answer::Right && !reply.is_grace)
     }
 

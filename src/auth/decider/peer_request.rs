@@ -4,6 +4,8 @@
 const NOTE: u8 = 1;
 /// Begins a round of EAP.
 const EAP_ROUND: u8 = 2;
+/// Begins a request about a directory.
+const DIRECTORY: u8 = 3;
 
 /// A request of another node. Only the part that answers it can read its content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -12,6 +14,8 @@ pub enum PeerRequest<'a> {
     Note(&'a [u8]),
     /// A round of EAP, for the node that holds its handshake.
     EapRound(&'a [u8]),
+    /// Work at a directory; see [`crate::Verifier::answer_directory_request`].
+    Directory(&'a [u8]),
     /// An administrator's request. It is JSON with nothing before it, as released nodes send it.
     Management(&'a [u8]),
 }
@@ -22,6 +26,7 @@ impl<'a> PeerRequest<'a> {
         match bytes {
             [NOTE, content @ ..] => Self::Note(content),
             [EAP_ROUND, content @ ..] => Self::EapRound(content),
+            [DIRECTORY, content @ ..] => Self::Directory(content),
             json => Self::Management(json),
         }
     }
@@ -30,6 +35,7 @@ impl<'a> PeerRequest<'a> {
         match self {
             Self::Note(content) => [&[NOTE], content].concat(),
             Self::EapRound(content) => [&[EAP_ROUND], content].concat(),
+            Self::Directory(content) => [&[DIRECTORY], content].concat(),
             Self::Management(json) => json.to_vec(),
         }
     }

@@ -111,7 +111,7 @@ impl Verifier {
         };
         let name = name_at(directory, user, &request.username);
         let question = AccountQuestion { name: &name, entry, known_at: passkey.created, now: *now };
-        let status = self.backends.directories.account_status(id, directory, &question).await?;
+        let status = self.directories.account_status(id, directory, &question).await?;
         Ok(Some((status, directory.revision)))
     }
 }

@@ -92,12 +92,8 @@ impl Verifier {
         if let Some(reply) = request.directory_answers.find(id, revision, question) {
             return Ok(reply);
         }
-        let directories = &self.backends.directories;
-        if !self.decider.look(|state| directories.follows(state)) {
-            directories.follow(&self.decider.state());
-        }
         let begun = clock::monotonic();
-        let reply = directories.check(id, directory, question).await?;
+        let reply = self.directories.check(id, directory, question).await?;
         self.observations.speedometer.directories.note(id, begun);
         self.observations.recent_errors.clear_directory(&directory.name);
         self.learn_server(id, revision, reply.signs);

@@ -144,7 +144,7 @@ impl Verifier {
                 Asking::Never => (None, false),
                 Asking::ByWholeName => {
                     let name = name_at(directory, user, &request.username);
-                    let names = self.backends.directories.names(id, directory, &name).await?;
+                    let names = self.directories.names(id, directory, &name).await?;
                     (None, has_whole_name(user, &names))
                 }
                 // Directories are asked without the domain, so this one may mean somebody else.
@@ -274,7 +274,7 @@ impl Verifier {
         directory: &Directory,
     ) -> Result<bool, Error> {
         let name = name_at(directory, &context.user, &context.request.username);
-        let names = self.backends.directories.names(id, directory, &name).await?;
+        let names = self.directories.names(id, directory, &name).await?;
         let means = |state: &State| {
             names.iter().any(|name| state.find_user_of_entry(name) == Ok(Some(context.id)))
         };

@@ -81,7 +81,7 @@ impl Verifier {
         typed: &str,
     ) -> Result<Option<SmolStr>, Error> {
         let name = name_at(directory, user, typed);
-        let owner = self.backends.directories.name_owner(id, directory, typed, &name).await?;
+        let owner = self.directories.name_owner(id, directory, typed, &name).await?;
         Ok(match owner {
             NameOwner::NoOther => Some(name),
             NameOwner::OnlyMatch if may_have_upn(user, typed) => Some(typed.into()),

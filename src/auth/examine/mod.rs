@@ -50,7 +50,7 @@ use crate::request::Observed;
 use crate::request::login_context::{UserLookup, client_proof};
 use crate::retry::{Retries, pending_login};
 use crate::{
-    Backends, Credential, Decider, Error, Factors, Limits, Observations, Outcome,
+    Credential, Decider, DirectoryAccess, Error, Factors, Limits, Observations, Outcome,
     PasswordVerifierPool, Replies, Request,
 };
 
@@ -150,7 +150,7 @@ impl Examination {
 pub struct Verifier {
     decider: Decider,
     keys: Arc<Keyring>,
-    backends: Backends,
+    directories: Arc<DirectoryAccess>,
     passwords: PasswordVerifierPool,
     factors: Arc<Factors>,
     replies: Arc<Replies>,
@@ -174,7 +174,7 @@ impl Verifier {
         Self {
             decider: decider.clone(),
             keys: node.keys.clone(),
-            backends: node.backends.clone(),
+            directories: node.directories.clone(),
             passwords: node.passwords.clone(),
             factors: factors.clone(),
             replies: replies.clone(),

@@ -9,8 +9,8 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use smol_str::SmolStr;
 use tokio::time::{Instant, timeout_at};
-use watchword_base::clock;
 use watchword_base::rate_limit::RateLimiter;
+use watchword_base::{clock, compiled_here};
 use watchword_core::id::ClientId;
 use watchword_core::state::State;
 use watchword_core::user::name_index::FullName;
@@ -56,6 +56,12 @@ impl Verifier {
         self.newcomers.fetch.get_or_init(|| fetch);
     }
 
+    /// Answers a node that cannot reach a directory, or wants to know whether this one can.
+    #[compiled_here]
+    pub async fn answer_directory_request(&self, request: &[u8]) -> Vec<u8> {
+        self.directories.answer(request, self.newcomers.fetch.get()).await
+    }
+
     /// Fetches the user of `request` if a directory may have somebody new by that name. The client
     /// waits for its answer until `until`.
     pub(crate) async fn fetch_newcomer(
@@ -78,9 +84,14 @@ impl Verifier {
         request.trace_step(format_args!("looking up the username in the synced directories"));
         let now = tokio::time::Instant::now();
         let deadline = now + WAIT_MAX.min(until.saturating_duration_since(now) / 2);
-        // A slow lookup goes on, so that the user's next try works.
-        let fetching = tokio::spawn(fetch(request.username.clone()));
-        let _ = timeout_at(deadline, fetching).await;
+        if let Some(helper) = self.directories.helper_for_new_users() {
+            let work = deadline - now;
+            Box::pin(self.directories.fetch_user_at(helper, &request.username, work)).await;
+        } else {
+            // A slow lookup goes on, so that the user's next try works.
+            let fetching = tokio::spawn(fetch(request.username.clone()));
+            let _ = timeout_at(deadline, fetching).await;
+        }
         Ok(self.decider.catch_up().await?)
     }
 }

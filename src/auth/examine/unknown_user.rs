@@ -193,7 +193,7 @@ impl Verifier {
         directory: &Directory,
         typed: &str,
     ) -> Result<Option<UserName>, Error> {
-        let directories = &self.backends.directories;
+        let directories = &self.directories;
         if self.decider.look(|state| state.sources().any(|(_, it)| it.directory().is_some())) {
             let objects = directories.entry_ids(id, directory, typed).await?;
             let linked = self.decider.look(|state| {

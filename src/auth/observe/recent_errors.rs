@@ -58,7 +58,9 @@ impl Observations {
 
     /// Notes a directory that does not answer, for the node's status.
     pub(crate) fn directory_failed(&self, error: DirectoryError) -> Error {
-        if let DirectoryError::Unreachable { directory, .. } = &error {
+        if let DirectoryError::Unreachable { directory, .. }
+        | DirectoryError::Unavailable { directory, .. } = &error
+        {
             self.recent_errors.record(RecentError::Directory(directory.clone()));
         }
         Error::Directory(error)

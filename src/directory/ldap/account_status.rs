@@ -1,6 +1,7 @@
 //! Whether an account may be used, for a login that shows no password and so makes no bind.
 
 use ldap3::SearchEntry;
+use serde::{Deserialize, Serialize};
 use watchword_base::compiled_here;
 use watchword_core::directory::{Bind, Directory};
 use watchword_core::id::DirectoryId;
@@ -44,7 +45,7 @@ pub struct AccountQuestion<'a> {
 }
 
 /// What a directory says about an account without its password.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AccountStatus {
     /// It may be used. A lock after wrong passwords does not count: anybody can cause one.
     Usable,

@@ -11,12 +11,13 @@ use std::sync::Arc;
 use ldap3::{Ldap, LdapConnAsync, LdapConnSettings, LdapError, StdStream};
 use rustls::ClientConfig;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::net::{TcpStream, UnixStream};
+use tokio::net::UnixStream;
 use watchword_core::directory::{LdapServer, Security};
 
 use super::message::{self, MESSAGE_BYTES_MAX, MessageError};
+use crate::Condition;
 use crate::failover::{Fault, HasFault};
-use watchword_base::connect::{self, Wire};
+use watchword_base::connect::{Dial, Wire, over_tcp};
 use watchword_keys::tls::{CertificateProblem, NameError, handshake, server_name};
 
 /// `LDAPMessage {1, ExtendedRequest {StartTLS}}` (RFC 4511 section 4.14.1).
@@ -47,6 +48,18 @@ pub enum ConnectError {
     Library(#[from] LdapError),
 }
 
+impl ConnectError {
+    pub(super) fn condition(&self) -> Option<Condition> {
+        match self {
+            Self::Io(error) => Some(Condition::of_connection(error)),
+            Self::Message(MessageError::Notice) => Some(Condition::Unreachable),
+            Self::Certificate(_) | Self::Name(_) => Some(Condition::CertificateError),
+            Self::StartTlsRefused | Self::Message(_) => Some(Condition::Misconfigured),
+            Self::Library(_) => None,
+        }
+    }
+}
+
 impl HasFault for ConnectError {
     fn fault(&self) -> Fault {
         match self {
@@ -64,26 +77,28 @@ pub(super) async fn connect(
     server: &LdapServer,
     tls: &Arc<ClientConfig>,
 ) -> Result<Ldap, ConnectError> {
-    connect_within(server, tls, MESSAGE_BYTES_MAX).await
+    connect_within(server, tls, &over_tcp(), MESSAGE_BYTES_MAX).await
 }
 
 /// The same, for messages of at most `limit` bytes.
 pub(super) async fn connect_within(
     server: &LdapServer,
     tls: &Arc<ClientConfig>,
+    dial: &Dial,
     limit: usize,
 ) -> Result<Ldap, ConnectError> {
-    hand_over(open(server, tls).await?, limit).await
+    hand_over(open(server, tls, dial).await?, limit).await
 }
 
 /// Connects without the library, for a caller that sends messages itself.
 pub(super) async fn open(
     server: &LdapServer,
     tls: &Arc<ClientConfig>,
+    dial: &Dial,
 ) -> Result<Wire, ConnectError> {
-    let mut tcp = connect::connect(&server.host, server.port).await?;
+    let mut tcp = dial(server.host.clone(), server.port).await?;
     match server.security {
-        Security::None => return Ok(Box::new(tcp)),
+        Security::None => return Ok(tcp),
         Security::StartTls => start_tls(&mut tcp).await?,
         Security::Tls => {}
     }
@@ -93,8 +108,8 @@ pub(super) async fn open(
 async fn secure(
     server: &LdapServer,
     tls: &Arc<ClientConfig>,
-    tcp: TcpStream,
-) -> Result<tokio_rustls::client::TlsStream<TcpStream>, ConnectError> {
+    tcp: Wire,
+) -> Result<tokio_rustls::client::TlsStream<Wire>, ConnectError> {
     let name = server_name(&server.host)?;
     let connected = handshake(tls, name, tcp).await;
     connected.map_err(|error| match CertificateProblem::behind(&error) {
@@ -105,7 +120,7 @@ async fn secure(
 
 /// Asks the server to start TLS. No byte may follow the answer before TLS starts: anybody on the
 /// network could have inserted it.
-async fn start_tls(tcp: &mut TcpStream) -> Result<(), ConnectError> {
+async fn start_tls(tcp: &mut Wire) -> Result<(), ConnectError> {
     tcp.write_all(START_TLS).await?;
     let mut bytes = Vec::new();
     let length = loop {

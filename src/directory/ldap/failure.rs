@@ -7,6 +7,7 @@ use ldap3::LdapResult;
 use super::connection::ConnectError;
 use super::result_code::{self, ResultText};
 use super::server::ENTRIES_MAX;
+use crate::Condition;
 use crate::failover::{Fault, HasFault};
 
 /// Why a server has not answered.
@@ -58,6 +59,25 @@ pub enum ServerError {
 }
 
 impl ServerError {
+    /// What it says about the server. `None`: it may concern only this request.
+    pub(crate) fn condition(&self) -> Option<Condition> {
+        match self {
+            Self::Connect { source, .. } => source.condition(),
+            Self::Gone(_) | Self::Broken(_) => Some(Condition::Unreachable),
+            Self::Silent(_) | Self::Unanswered(_) => Some(Condition::Busy),
+            Self::Account { result, .. } | Self::Unable { result, .. }
+                if result_code::is_outage(result) =>
+            {
+                Some(Condition::Busy)
+            }
+            Self::Account { .. } | Self::Unable { .. } if self.fault() == Fault::Lasting => {
+                Some(Condition::Rejected)
+            }
+            Self::Account { .. } | Self::Unable { .. } | Self::Endless(_) => None,
+            Self::Shared(error) => error.condition(),
+        }
+    }
+
     /// Whether the server works, and has rejected the service account or the request.
     pub(crate) fn is_rejection(&self) -> bool {
         match self {

@@ -1,5 +1,6 @@
 //! The entry to which a user is linked. A login finds it by its id, whatever name was typed.
 
+use serde::{Deserialize, Serialize};
 use watchword_core::directory::Bind;
 use watchword_core::id::{DirectoryId, ObjectId};
 use watchword_core::state::State;
@@ -11,11 +12,12 @@ use super::{LdapDirectory, entry_id};
 use crate::DirectoryError;
 
 /// One entry of a directory.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EntryRef {
     /// Its id.
     pub object: ObjectId,
     /// The product, which says in which attribute the id is.
+    #[serde(with = "crate::remote::RemotePreset")]
     pub preset: DirectoryPreset,
 }
 

@@ -8,10 +8,11 @@
 //! The entry must always pass the directory's filter, which may also say who can sign in at all.
 
 use ldap3::{SearchEntry, ldap_escape, parse_filter};
+use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 use unicode_normalization::UnicodeNormalization;
 use watchword_base::compiled_here;
-use watchword_core::directory::{Bind, Directory, Search, USER};
+use watchword_core::directory::{Bind, Directory, DirectoryKind, Ldap, Search, USER};
 use watchword_core::id::DirectoryId;
 use watchword_core::normalize::plain;
 
@@ -33,7 +34,7 @@ pub(super) struct LoginName {
 }
 
 /// Whose a typed name is, compared with the account that is meant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NameOwner {
     /// That account's, or nobody's.
     NoOther,
@@ -41,6 +42,31 @@ pub enum NameOwner {
     Other,
     /// Somebody's, and the account that is meant does not exist.
     OnlyMatch,
+}
+
+/// Whether `directory` is searched for users. If not, a lookup asks no server.
+pub fn is_searched(directory: &Directory) -> bool {
+    search_of(directory).is_some()
+}
+
+/// Whether [`Directories::name_owner`] asks a server about these names.
+pub fn compares_names(directory: &Directory, typed: &str, meant: &str) -> bool {
+    search_of(directory).and_then(|search| comparison(search, typed, meant)).is_some()
+}
+
+fn search_of(directory: &Directory) -> Option<&Search> {
+    match &directory.kind {
+        DirectoryKind::Ldap(Ldap { bind: Bind::Search(search), .. }) => Some(search),
+        DirectoryKind::Ldap(_) | DirectoryKind::Radius(_) | DirectoryKind::Winbind(_) => None,
+    }
+}
+
+/// The filter for the owners of `typed`, and the account to compare them with. `None`: the name can be
+/// no other account's.
+fn comparison(search: &Search, typed: &str, meant: &str) -> Option<(String, LoginName)> {
+    let meant = LoginName::parse(meant)?;
+    let filter = LoginName::parse(typed)?.owner_filter(&search.filter, &meant)?;
+    Some((filter, meant))
 }
 
 impl Directories {
@@ -97,12 +123,8 @@ impl LdapDirectory {
     }
 
     async fn name_owner(&self, typed: &str, meant: &str) -> Result<NameOwner, DirectoryError> {
-        let (Bind::Search(search), Some(typed), Some(meant)) =
-            (&self.bind, LoginName::parse(typed), LoginName::parse(meant))
-        else {
-            return Ok(NameOwner::NoOther);
-        };
-        let Some(filter) = typed.owner_filter(&search.filter, &meant) else {
+        let Bind::Search(search) = &self.bind else { return Ok(NameOwner::NoOther) };
+        let Some((filter, meant)) = comparison(search, typed, meant) else {
             return Ok(NameOwner::NoOther);
         };
         let servers = self.servers().await;

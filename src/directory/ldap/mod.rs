@@ -48,7 +48,7 @@ pub use linked_entry::EntryRef;
 pub use locator::Location;
 pub use locator::dns::alias_target;
 pub use lockout::Lockout;
-pub use login_name::NameOwner;
+pub use login_name::{NameOwner, compares_names, is_searched};
 pub use person::DirectoryUser;
 pub use read::{
     DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, Nesting, PickedGroups, ReadError,
@@ -57,12 +57,14 @@ pub use read::{
 };
 pub use service_account::ServiceAccountStatus;
 
+use super::condition::{self, Diagnosis};
 use super::failover::{FailoverServer, first_answer};
 use super::{Answer, DirectoryError, Reply};
 use locator::Locator;
 use login_name::LoginName;
 use server::Server;
 use watchword_base::clock;
+use watchword_base::connect::Dial;
 use watchword_keys::tls::TrustError;
 
 /// Logins that may ask one directory at the same time. A slow directory must not hold up all other
@@ -93,6 +95,7 @@ impl LdapDirectory {
         name: Arc<str>,
         settings: &Ldap,
         password: Option<Zeroizing<Vec<u8>>>,
+        dial: Dial,
     ) -> Result<Self, TrustError> {
         let text = |bytes: Zeroizing<Vec<u8>>| {
             Zeroizing::new(String::from_utf8_lossy(&bytes).into_owned())
@@ -102,7 +105,7 @@ impl LdapDirectory {
             bind: settings.bind.clone(),
             password: password.map(text),
             password_expiry: Mutex::default(),
-            locator: Arc::new(Locator::new(settings.into())?),
+            locator: Arc::new(Locator::dialling(settings.into(), dial)?),
             in_flight: Semaphore::new(IN_FLIGHT_MAX),
             preset: settings.preset,
             domain: OnceCell::new(),
@@ -148,6 +151,16 @@ impl LdapDirectory {
         let found =
             self.ask_any(&servers, |server| self.find(server, search, (&user, entry), false));
         Ok(Some(found.await?.is_some()))
+    }
+
+    /// Whether any server answers on a new connection.
+    pub(super) async fn probe(&self) -> Option<Diagnosis> {
+        let servers = self.servers().await;
+        let mut probes = Vec::new();
+        for server in servers.iter() {
+            probes.push(server.diagnose());
+        }
+        condition::of_servers(probes).await
     }
 
     /// The servers to ask now, the preferred one first.

@@ -13,7 +13,7 @@ use ldap3::{Ldap, LdapError, LdapResult, Scope, SearchEntry};
 use rustls::ClientConfig;
 use smol_str::SmolStr;
 use tokio::time::Instant;
-use watchword_base::connect::Wire;
+use watchword_base::connect::{Dial, Wire};
 use watchword_core::directory::LdapServer;
 use watchword_core::login::attempt::Reason;
 
@@ -25,6 +25,8 @@ use super::result_code::code;
 use super::search_connection::{REFUSED_REST, SearchConnection};
 use super::service_account::AccountBind;
 use super::{password_policy, person, result_code};
+use crate::condition::Diagnosis;
+use crate::contact;
 use crate::failover::{FailoverServer, ServerHealth, TimeoutCause, wait};
 
 /// The most idle connections that are kept after a peak.
@@ -49,6 +51,7 @@ const ROOT: Query<'_> =
 pub(super) struct Server {
     address: LdapServer,
     tls: Arc<ClientConfig>,
+    dial: Dial,
     timeout: Duration,
     /// Idle connections for binds. Each serves one bind at a time (RFC 4511 section 4.2.1).
     idle: Mutex<Vec<IdleConnection>>,
@@ -82,9 +85,14 @@ impl FailoverServer<ServerError> for Server {
 
 impl Server {
     /// Creates a server without connections.
-    pub(super) fn new(address: LdapServer, tls: Arc<ClientConfig>, timeout: Duration) -> Self {
+    pub(super) fn new(
+        address: LdapServer,
+        tls: Arc<ClientConfig>,
+        dial: Dial,
+        timeout: Duration,
+    ) -> Self {
         let (idle, searcher, account_bind, health) = Default::default();
-        Self { address, tls, timeout, idle, searcher, account_bind, health }
+        Self { address, tls, dial, timeout, idle, searcher, account_bind, health }
     }
 
     /// Whether it is asked at a port of Active Directory's global catalog.
@@ -116,7 +124,7 @@ impl Server {
     /// they have the same route.
     async fn reused(&self) -> Option<Channel> {
         let IdleConnection { ldap, answered } = self.idle().pop()?;
-        if answered.elapsed() < ALIVE || self.answers(&ldap).await {
+        if !ldap.is_closed() && (answered.elapsed() < ALIVE || self.answers(&ldap).await) {
             return Some(ldap);
         }
         self.idle().clear();
@@ -132,12 +140,25 @@ impl Server {
     /// Whether the server answers on a new connection within half of the time-out.
     async fn is_alive(&self) -> bool {
         let asked = async {
-            match open(&self.address, &self.tls).await {
+            match open(&self.address, &self.tls, &self.dial).await {
                 Ok(wire) => self.answers(&Channel::new(wire)).await,
                 Err(_) => false,
             }
         };
         tokio::time::timeout(self.timeout / 2, asked).await.unwrap_or(false)
+    }
+
+    /// Whether the server answers on a new connection, with the time-outs of a sign-in.
+    pub(super) async fn diagnose(&self) -> Option<Diagnosis> {
+        let ldap = match self.open().await {
+            Ok(wire) => Channel::new(wire),
+            Err(error) => return Diagnosis::of_server(error),
+        };
+        match tokio::time::timeout(self.timeout, ldap.search(ROOT)).await {
+            Ok(Ok(_)) => Some(Diagnosis::REACHABLE),
+            Ok(Err(_)) => Diagnosis::of_server(ServerError::Broken(self.to_string())),
+            Err(_) => Diagnosis::of_server(ServerError::Gone(self.to_string())),
+        }
     }
 
     pub(super) async fn bind_on(
@@ -155,6 +176,7 @@ impl Server {
         &self,
         bind: impl Future<Output = Result<T, E>>,
     ) -> Result<T, ServerError> {
+        contact::note_password_sent();
         let password_timeout = self.health.password_timeout(self.timeout);
         match self.answered_within(self.timeout, password_timeout, bind).await {
             // If the server has lately answered no login, it gets no extra time, and the next
@@ -387,12 +409,12 @@ impl Server {
     }
 
     async fn connect(&self, message_limit: usize) -> Result<Ldap, ServerError> {
-        self.connected(connect_within(&self.address, &self.tls, message_limit)).await
+        self.connected(connect_within(&self.address, &self.tls, &self.dial, message_limit)).await
     }
 
     /// Opens a connection for an application.
     pub(super) async fn open(&self) -> Result<Wire, ServerError> {
-        self.connected(open(&self.address, &self.tls)).await
+        self.connected(open(&self.address, &self.tls, &self.dial)).await
     }
 
     async fn connected<T>(
@@ -431,7 +453,11 @@ impl Server {
     ) -> Result<T, ServerError> {
         let server = || self.to_string();
         match wait(asked, if_down, if_up, || self.is_alive()).await {
-            Ok(answered) => answered.map_err(|_| ServerError::Broken(server())),
+            Ok(Ok(answer)) => {
+                contact::note_answer();
+                Ok(answer)
+            }
+            Ok(Err(_)) => Err(ServerError::Broken(server())),
             Err(TimeoutCause::Gone) => Err(ServerError::Gone(server())),
             Err(TimeoutCause::Late) => Err(ServerError::Silent(server())),
         }
@@ -456,6 +482,7 @@ pub(super) fn next_page(control: &Control) -> Option<Vec<u8>> {
 mod tests {
     use std::sync::atomic::{AtomicBool, Ordering};
 
+    use watchword_base::connect::over_tcp;
     use watchword_core::directory::Trust;
     use watchword_keys::tls;
 
@@ -466,7 +493,7 @@ mod tests {
 
     fn server_at(stand_in: &FakeServer, timeout: Duration) -> Server {
         let trusted = tls::tls_client(&Trust::Fingerprints(Arc::default())).expect("is set up");
-        Server::new(stand_in.address.clone(), Arc::new(trusted), timeout)
+        Server::new(stand_in.address.clone(), Arc::new(trusted), over_tcp(), timeout)
     }
 
     #[tokio::test]

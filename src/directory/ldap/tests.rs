@@ -6,6 +6,7 @@ use std::time::Duration;
 use ldap3::ldap_escape;
 use tokio::task::JoinSet;
 use watchword_base::clock;
+use watchword_base::connect::over_tcp;
 use watchword_core::directory::Trust;
 use watchword_core::login::attempt::Reason;
 use watchword_core::sealed::Sealed;
@@ -27,7 +28,8 @@ fn directory(servers: &[&FakeServer], bind: Bind) -> Arc<LdapDirectory> {
         preset: None,
     };
     let password = Zeroizing::new(b"reads".to_vec());
-    Arc::new(LdapDirectory::new("corp".into(), &settings, Some(password)).expect("can be asked"))
+    let directory = LdapDirectory::new("corp".into(), &settings, Some(password), over_tcp());
+    Arc::new(directory.expect("can be asked"))
 }
 
 fn template() -> Bind {

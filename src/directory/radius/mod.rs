@@ -24,8 +24,9 @@ use zeroize::Zeroizing;
 
 pub(super) use server::{ServerError, Transport};
 
+use super::condition::{self, Diagnosis};
 use super::failover::{FailoverServer, first_answer};
-use super::{Answer, Continuation, DirectoryError, Question, RelayedReply, Reply};
+use super::{Answer, Continuation, DirectoryError, Question, RelayedReply, Reply, contact};
 use server::{Server, VerifiedReply};
 use watchword_base::clock;
 use watchword_base::text::sent;
@@ -129,6 +130,15 @@ impl RadiusDirectory {
         join_all(probes).await.iter().any(Result::is_ok)
     }
 
+    /// The same, with the reason if none does.
+    pub(super) async fn probe(&self) -> Option<Diagnosis> {
+        let mut probes = Vec::new();
+        for server in &self.servers {
+            probes.push(server.diagnose());
+        }
+        condition::of_servers(probes).await
+    }
+
     /// The error when no server has answered. `failure` is that of the last one.
     fn unanswered(&self, failure: Option<ServerError>) -> DirectoryError {
         match failure {
@@ -167,6 +177,7 @@ async fn ask(
     secrets: &VendorSecrets,
 ) -> Result<Reply, ServerError> {
     let VerifiedReply { reply: bytes, authenticator, link } = server.ask(question).await?;
+    contact::note_answer();
     let unreadable = |source| ServerError::Unreadable { server: server.to_string(), source };
     // The link has already checked that this is the reply to the request.
     let packet = Packet::parse(&bytes).map_err(|error| server.not_a_packet(error))?;

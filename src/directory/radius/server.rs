@@ -18,8 +18,8 @@ use watchword_core::directory::{Probe, RadiusServer};
 use watchword_core::id::ClusterId;
 
 use super::link::{ForgeryGuard, Link, Slot};
-use crate::Question;
 use crate::failover::{FailoverServer, Fault, HasFault, ServerHealth, TimeoutCause, wait};
+use crate::{Condition, Diagnosis, Question, contact};
 use watchword_base::clock;
 use watchword_base::connect::Dial;
 use watchword_base::random::RandomError;
@@ -117,6 +117,22 @@ pub enum ServerError {
     /// No random numbers can be drawn.
     #[error(transparent)]
     Random(#[from] RandomError),
+}
+
+impl ServerError {
+    /// What it says about the server. `None`: it may concern only this request.
+    pub(crate) fn condition(&self) -> Option<Condition> {
+        match self {
+            Self::Socket { source, .. } => Some(Condition::of_connection(source)),
+            Self::Gone(_) => Some(Condition::Unreachable),
+            Self::Disbelieved(_) => Some(Condition::Misconfigured),
+            Self::Certificate { .. } | Self::Name(_) => Some(Condition::CertificateError),
+            Self::Silent(_) | Self::Unanswered(_) | Self::Overloaded(_) => Some(Condition::Busy),
+            Self::Build { .. } | Self::Unreadable { .. } | Self::Packet { .. } | Self::Random(_) => {
+                None
+            }
+        }
+    }
 }
 
 impl HasFault for ServerError {
@@ -263,6 +279,21 @@ impl Server {
         timeout(self.timeout, asked).await.unwrap_or_else(|_| Err(self.gone(started)))
     }
 
+    /// What a probe says about the server. Many servers ignore Status-Server, so silence says something
+    /// only about one that has answered it before.
+    pub(super) async fn diagnose(&self) -> Option<Diagnosis> {
+        let Err(error) = self.probe().await else {
+            self.answers_status.store(true, Ordering::Relaxed);
+            return Some(Diagnosis::REACHABLE);
+        };
+        if matches!(error, ServerError::Gone(_)) && !self.answers_status.load(Ordering::Relaxed) {
+            return None;
+        }
+        // A firewall may have forgotten the connection.
+        self.links().clear();
+        Diagnosis::of_server(error)
+    }
+
     /// Whether the server has answered any request after `since`, or answers a probe within half of
     /// the time-out.
     async fn is_alive(&self, since: Duration) -> bool {
@@ -297,6 +328,8 @@ impl Server {
             if let Some(password) = question.password {
                 request.push_password(password, secret)?;
             }
+            // A request is built only when it has a link.
+            contact::note_password_sent();
             Ok(request.sign(secret).1)
         };
         self.drop_dead_links().await;

@@ -27,7 +27,7 @@ use zeroize::Zeroizing;
 
 use super::failover::{Fault, HasFault, ServerHealth};
 use super::name::without_domain;
-use super::{Answer, DirectoryError, Question, RelayedReply, Reply, text};
+use super::{Answer, Condition, DirectoryError, Question, RelayedReply, Reply, contact, text};
 use helper::{HelperError, Purpose};
 use nt_status::Refusal;
 use pool::Pool;
@@ -60,6 +60,32 @@ pub enum ServerError {
     /// No random numbers can be drawn.
     #[error(transparent)]
     Random(#[from] RandomError),
+}
+
+impl ServerError {
+    /// What it says about the domain. `None`: it may concern only this request.
+    pub(crate) fn condition(&self) -> Option<Condition> {
+        match self {
+            Self::Undecided(text) if nt_status::lacks_controller(text) => {
+                Some(Condition::Unreachable)
+            }
+            Self::Helper(HelperError::Timeout(_)) => Some(Condition::Unreachable),
+            Self::Helper(_) => Some(Condition::Misconfigured),
+            Self::Busy(_) | Self::Unanswered(_) => Some(Condition::Busy),
+            Self::Undecided(_) | Self::Random(_) => None,
+        }
+    }
+
+    /// Whether the request has reached no domain controller.
+    fn is_undelivered(&self) -> bool {
+        match self {
+            Self::Undecided(text) => nt_status::lacks_controller(text),
+            Self::Busy(_) | Self::Helper(HelperError::Start { .. } | HelperError::Untrusted(_)) => {
+                true
+            }
+            Self::Helper(_) | Self::Unanswered(_) | Self::Random(_) => false,
+        }
+    }
 }
 
 impl HasFault for ServerError {
@@ -131,6 +157,7 @@ impl WinbindDirectory {
 
     async fn ask(&self, question: &Question<'_>) -> Result<Reply, ServerError> {
         let (asked, answers_logins) = (clock::monotonic(), self.health.answers_logins());
+        contact::note_password_sent();
         let answered = self.answer(question).await.map_err(|error| match error {
             // The domain may have counted a wrong password. If it answers no login at all, the user
             // is not to blame.
@@ -139,6 +166,12 @@ impl WinbindDirectory {
             }
             other => other,
         });
+        // A change takes two requests, and the first may have arrived.
+        if answered.as_ref().is_err_and(ServerError::is_undelivered)
+            && !question.relayed.changes_password()
+        {
+            contact::note_password_undelivered();
+        }
         self.health.note(self, asked, &answered);
         answered
     }
@@ -198,6 +231,7 @@ impl WinbindDirectory {
             BASE64.encode(self.domain.as_bytes()),
         );
         let said = self.logins.ask(&question).await?;
+        contact::note_answer();
         if said.get("Authenticated") == Some("Yes") {
             let key = said.get("User-Session-Key").and_then(session_key);
             return match key {

@@ -33,6 +33,15 @@ impl Refusal {
     }
 }
 
+/// Whether winbind says that it has found no domain controller: NT_STATUS_NO_LOGON_SERVERS or
+/// NT_STATUS_DOMAIN_CONTROLLER_NOT_FOUND.
+pub(super) fn lacks_controller(text: &str) -> bool {
+    let text = text.to_ascii_lowercase().replace('_', " ");
+    ["no logon servers", "0xc000005e", "domain controller not found", "0xc0000233"]
+        .iter()
+        .any(|part| text.contains(part))
+}
+
 const fn refused(reason: Reason) -> Refusal {
     Refusal::Login(Answer::Refused(reason))
 }

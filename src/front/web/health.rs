@@ -256,10 +256,16 @@ async fn ready(State(state): State<HealthState>) -> (StatusCode, String) {
     }
 }
 
-/// The same for a load balancer of RADIUS, which must also notice a failover drill.
+/// The same for a load balancer of RADIUS, which must also notice a failover drill and a lost
+/// directory.
 async fn radius_ready(State(state): State<HealthState>) -> (StatusCode, String) {
     if matches!(&state.node, Monitored::Full(admin) if admin.fails_radius_check()) {
         return not_ready("a failover drill is running");
+    }
+    if let Monitored::Full(admin) = &state.node
+        && let Some(reason) = admin.lost_directory()
+    {
+        return not_ready(&reason);
     }
     ready(State(state)).await
 }

@@ -51,6 +51,11 @@ impl Scene {
         cut_off.remove(&self.at);
     }
 
+    /// Loses all messages between this node and one other.
+    pub(crate) fn cut_link_to(&self, other: &Self) {
+        turmoil::partition(self.host().name.as_str(), other.host().name.as_str());
+    }
+
     /// Repairs the link to a node of the same site, although both are cut off.
     pub(crate) fn keep_link_to(&self, neighbour: &Self) {
         turmoil::repair(self.host().name.as_str(), neighbour.host().name.as_str());

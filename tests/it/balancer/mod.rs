@@ -100,3 +100,9 @@ fn haproxy_moves_away_from_a_node_before_it_stops() {
 fn keepalived_keeps_the_address_at_a_ready_node() {
     in_namespaces(|| go_through("balancer", "keepalived"));
 }
+
+#[test]
+#[ignore = "slow"]
+fn no_login_fails_when_the_node_with_the_address_loses_active_directory() {
+    in_namespaces(|| go_through("balancer", "directory"));
+}

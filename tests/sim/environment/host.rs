@@ -460,6 +460,7 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
             match PeerRequest::read(&request) {
                 PeerRequest::Note(question) => node.deputy.answer_note(question).await,
                 PeerRequest::EapRound(round) => radius.answer_forwarded(round).await,
+                PeerRequest::Directory(work) => node.verifier.answer_directory_request(work).await,
                 PeerRequest::Management(task) => admin.serve_peer(caller, task).await,
             }
         }
@@ -516,11 +517,12 @@ async fn answer(
     socket: UdpSocket,
     endpoint: Endpoint,
 ) -> std::io::Result<()> {
+    let own_address = socket.local_addr()?.ip();
     let socket = Rc::new(socket);
     let mut buffer = vec![0; 4096];
     loop {
         let (length, source) = socket.recv_from(&mut buffer).await?;
-        match exchanges.receive(&buffer[..length], source, endpoint) {
+        match exchanges.receive(&buffer[..length], source, own_address, endpoint) {
             Disposition::Dropped => {}
             Disposition::Answer(reply) => drop(socket.send_to(&reply, source).await),
             Disposition::Checked(checked) => {

@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use clap::Args;
 use watchword_api::{
-    AlertCode, CertificateView, LdapListenerView, LeasesView, ShowRecoveryPoint, ShowStatus,
+    AlertCode, CertificateView, DirectoryHealthView, DirectoryState, LdapListenerView, LeasesView, ShowRecoveryPoint, ShowStatus,
     SiteAdviceKind, SiteView, StatusView, SurvivalView, listed,
 };
-use watchword_base::clock::in_words;
+use watchword_base::clock::{in_words, rfc3339};
+use watchword_core::time::Timestamp;
 
 use super::backup_schedule::recovery_point;
 use crate::client::connection::Connection;
@@ -62,6 +63,7 @@ pub fn run(args: &StatusArgs) -> Done {
             ("sites", status.survival.as_ref().map_or("not available yet".to_owned(), sites)),
             ("restore review", status.restore_review.clone().unwrap_or_default()),
             ("gateways", gateways(status)),
+            ("directories", status.directories.iter().map(directory).collect::<Vec<_>>().join("\n")),
             ("offline mode", alone(&status.alone)),
             (
                 "log",
@@ -105,7 +107,7 @@ pub fn run(args: &StatusArgs) -> Done {
         ];
         // Most clusters have no such row.
         let rows = rows.into_iter().filter(|(name, text)| {
-            !["restore review", "offline mode", "gateways", "backups"].contains(name)
+            !["restore review", "offline mode", "gateways", "directories", "backups"].contains(name)
                 || !text.is_empty()
         });
         match status.is_witness {
@@ -277,4 +279,21 @@ fn data_key(status: &StatusView) -> String {
         // replacement has failed.
         (false, held) => format!("{key}; this node's keyring contains {held} keys"),
     }
+}
+
+fn directory(health: &DirectoryHealthView) -> String {
+    let name = &health.directory;
+    let state = match health.state {
+        DirectoryState::Unknown => return format!("{name}: not asked lately"),
+        DirectoryState::Reachable => return format!("{name}: reachable"),
+        DirectoryState::Busy => "busy",
+        DirectoryState::Rejected => "rejecting requests",
+        DirectoryState::Unreachable => "unreachable",
+        DirectoryState::CertificateError => "certificate error",
+        DirectoryState::Misconfigured => "misconfigured",
+    };
+    let since = rfc3339(Timestamp(health.since_ms));
+    let helper = health.via_node.map(|node| format!(", asked through node {node}"));
+    let reason = health.reason.as_ref().map(|reason| format!(" ({reason})"));
+    format!("{name}: {state} since {since}{}{}", helper.unwrap_or_default(), reason.unwrap_or_default())
 }

@@ -16,6 +16,7 @@ use dns::ServiceRecord;
 use rustls::ClientConfig;
 use tokio::sync::watch;
 use tokio::time::Instant;
+use watchword_base::connect::{Dial, over_tcp};
 use watchword_base::error_chain::chain;
 use watchword_core::directory::{Ldap, LdapServer, Security, Trust};
 use watchword_core::limits::DIRECTORY_SERVERS_MAX;
@@ -59,6 +60,7 @@ impl From<&Ldap> for Location {
 pub(super) struct Locator {
     location: Location,
     tls: Arc<ClientConfig>,
+    dial: Dial,
     found: watch::Sender<ServerList>,
     /// When the first and the latest lookup began.
     lookups: Mutex<Option<(Instant, Instant)>>,
@@ -78,10 +80,15 @@ pub(super) struct ServerList {
 impl Locator {
     /// Starts with the servers in `location`. Asks nobody yet.
     pub(super) fn new(location: Location) -> Result<Self, TrustError> {
+        Self::dialling(location, over_tcp())
+    }
+
+    /// The same, but `dial` opens the connections to the servers.
+    pub(super) fn dialling(location: Location, dial: Dial) -> Result<Self, TrustError> {
         let tls = Arc::new(tls::tls_client(&location.trust)?);
         let addresses = location.servers.iter().map(|server| (server.clone(), false)).collect();
         let (found, lookups) = (watch::Sender::new(ServerList::default()), Mutex::default());
-        let locator = Self { location, tls, found, lookups };
+        let locator = Self { location, tls, dial, found, lookups };
         locator.publish(addresses, None);
         Ok(locator)
     }
@@ -159,7 +166,8 @@ impl Locator {
                 let mut known = list.addresses.iter().zip(list.servers.iter());
                 let kept = known.find(|((old, _), _)| old == address).map(|(_, one)| one.clone());
                 let (tls, timeout) = (self.tls.clone(), self.location.timeout);
-                kept.unwrap_or_else(|| Arc::new(Server::new(address.clone(), tls, timeout)))
+                let dial = self.dial.clone();
+                kept.unwrap_or_else(|| Arc::new(Server::new(address.clone(), tls, dial, timeout)))
             };
             let servers = addresses.iter().map(server).collect();
             *list = ServerList { servers, addresses, site, is_settled: list.is_settled };

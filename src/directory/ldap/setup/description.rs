@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use ldap3::{Scope, SearchEntry, dn_escape, ldap_escape};
 use watchword_base::compiled_here;
+use watchword_base::connect::over_tcp;
 use watchword_core::directory::{LdapServer, USER};
 use watchword_core::sync::DirectoryPreset;
 use watchword_keys::tls;
@@ -64,7 +65,7 @@ impl Location {
         base: &str,
     ) -> Result<Description, SetupError> {
         let tls = Arc::new(tls::tls_client(&self.trust)?);
-        let server = Server::new(address.clone(), tls, self.timeout);
+        let server = Server::new(address.clone(), tls, over_tcp(), self.timeout);
         let mut connection = SetupConnection::open(&server, None).await?;
         let mut root = connection.root().await?;
         let mut name = String::new();

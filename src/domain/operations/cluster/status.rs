@@ -82,6 +82,7 @@ pub fn replica_status(cluster: &Cluster, data_dir: Option<&Path>) -> StatusView 
         disk_latency_ms: cluster.disk_latency().map(clock::in_ms),
         alerts: Vec::new(),
         transfers: status.transfers.iter().map(transfer).collect(),
+        directories: Vec::new(),
         radius: Vec::new(),
         ldap: Vec::new(),
         api: None,

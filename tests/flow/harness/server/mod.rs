@@ -3,6 +3,7 @@
 pub(super) mod company;
 pub(super) mod disconnect;
 pub(super) mod external_services;
+pub(super) mod ldap;
 pub(super) mod logout;
 pub(super) mod mail;
 pub(super) mod syslog;

@@ -21,8 +21,8 @@ PASSWORD = "correct horse"
 class Client:
     """`log_in` makes one login, and fails unless it is accepted."""
 
-    def __init__(self, name):
-        self.name, self.user, self.logins, self.failure = name, f"{name}-user", 0, None
+    def __init__(self, name, user=None):
+        self.name, self.user, self.logins, self.failure = name, user or f"{name}-user", 0, None
         key = base64.b32encode(os.urandom(20)).decode()
         cli("user", "import", "-", input=f"username,password,hotp_key\n{self.user},{PASSWORD},{key}\n")
         self.passcodes = run("oathtool", "--hotp", "--base32", "--window=9999", key).split()
@@ -34,12 +34,17 @@ class Client:
         """The client and the address of each attempt of its user."""
         return {(one["client"], one["remote"]) for one in shown("sign-ins", "--user", self.user, "--limit", "1000")}
 
+    def recorded_gateways(self):
+        """The gateway's address in each attempt of its user that has one."""
+        attempts = shown("sign-ins", "--user", self.user, "--limit", "1000")
+        return {one["gateway"]["address"] for one in attempts if "gateway" in one}
+
 
 class Gateway(Client):
     """FreeRADIUS's radclient on a host of its own. vpn signs and needs a passcode; wifi does neither."""
 
-    def __init__(self, name):
-        super().__init__(name)
+    def __init__(self, name, user=None):
+        super().__init__(name, user)
         self.secret = f"the-secret-of-{name}"
         write(f"{name}.secret", self.secret)
 

@@ -4,6 +4,7 @@ import re
 import subprocess
 
 from clients import PASSWORD, Gateway, Https, Ldap, Load, Radsec
+from directory import DomainGateway, drop_packets, pass_packets, start_directory, wrong_passwords
 from host import BALANCER, ROOT, SCRATCH, Daemon, run, wait_until, write
 from network import HERE, HOSTS, NODE_NAMES, Nodes, at, block, cli, shown
 
@@ -61,11 +62,26 @@ def check_records(clients, address_of):
     for client in clients:
         recorded = client.recorded()
         assert recorded == {(client.name, address_of(client))}, (client.name, recorded)
+        if isinstance(client, (Gateway, Radsec)):
+            assert client.recorded_gateways() == {address_of(client)}, client.name
         print(f"all records of {client.user} have the client {client.name} and the address {address_of(client)}")
 
 
 def real_address(client):
     return HOSTS.get(client.name, HERE)
+
+
+def check_redundancy(clients):
+    """After one sign-in each, no gateway depends on the node that happened to answer it."""
+    for client in clients:
+        client.log_in()
+
+    def is_covered():
+        listed = shown("gateway", "list")
+        return len([it for it in listed["gateways"] if it.get("via")]) == len(clients) and not listed["risks"]
+
+    wait_until("each gateway reaches several nodes", is_covered)
+    print("no gateway is said to depend on one node")
 
 
 def check_gateways(vpn, wifi):
@@ -84,6 +100,8 @@ def nginx():
     balancer = start_nginx(stream)
     vpn, wifi = add_gateways("The PROXY protocol")
     clients = [vpn, wifi, Radsec(), Ldap(), Https()]
+    settle()
+    check_redundancy([vpn, wifi])
     restart_each(nodes, clients)
     check_gateways(vpn, wifi)
     check_records(clients, real_address)
@@ -130,6 +148,8 @@ def haproxy():
             assert re.search(rf"{section}/{name} is DOWN, reason: Layer7", log.read_text()), (section, name)
 
     clients = [Radsec(), Ldap(), Https()]
+    settle()
+    check_redundancy(clients[:1])
     restart_each(nodes, clients, was_told)
     with Load(clients) as load:
         for command, state in [(["drain"], "DOWN"), (["drain", "--undo"], "UP")]:
@@ -149,6 +169,8 @@ def keepalived():
     running = [start_keepalived(name, config) for name in NODE_NAMES]
     wait_until("a node has the address", lambda: len(holders()) == 1)
     print(f"{holders()[0]} has the address")
+    settle()
+    check_redundancy(gateways)
 
     def has_moved(name):
         assert name not in holders(), f"{name} has stopped, and still has the address"
@@ -175,4 +197,57 @@ def keepalived():
     check_records(gateways, real_address)
 
 
-JOURNEYS = {"nginx": nginx, "nginx-plain": nginx_plain, "haproxy": haproxy, "keepalived": keepalived}
+def lost_directory():
+    Nodes(proxy_protocol=False)
+    start_directory()
+    vpn = DomainGateway()
+    settle()
+    for name in NODE_NAMES:
+        start_keepalived(name, block("keepalived", "keepalived"))
+    wait_until("a node has the address", lambda: len(holders()) == 1)
+    [holder] = holders()
+    others = [name for name in NODE_NAMES if name != holder]
+
+    def directory(name):
+        return shown("status", node=name)["directories"][0]
+
+    def health(name):
+        return run(*at(name, "curl", "--silent", "127.0.0.1:7480/health/radius")).strip()
+
+    with Load([vpn]) as load:
+        drop_packets(holder)
+        wait_until("another node helps", lambda: "via_node" in directory(holder))
+        for _ in range(10):
+            load.goes_on()
+        print(f"{holder} has the address, and says:", *re.findall(r"corp: .*", cli("status", node=holder)))
+        assert holders() == [holder]
+    assert "Received Access-Reject" in vpn.ask("a guess,123456")
+    assert wrong_passwords("alice") == 1
+    print("the domain has counted a wrong password once")
+    with Load([vpn]) as load:
+        pass_packets(holder)
+        wait_until("the directory is back", lambda: directory(holder)["state"] == "reachable")
+        load.goes_on()
+        print(f"{holder} asks the directory itself again")
+
+    # Only a follower reaches the directory, and the holder does not reach that node.
+    central = next(name for name in others if shown("status", node=name)["role"] != "leader")
+    drop_packets(holder, to=central)
+    for name in NODE_NAMES:
+        if name != central:
+            drop_packets(name)
+    vpn.ask(vpn.both_factors(), tries=1)
+    wait_until("the holder steps back", lambda: "cannot reach directory" in health(holder))
+    wait_until("the address moves", lambda: holders() in [[name] for name in others])
+    vpn.log_in()
+    print(f"without a helper, {holder} says '{health(holder)}', and {holders()[0]} serves")
+
+    pass_packets(holder)
+    for name in NODE_NAMES:
+        drop_packets(name)
+    wait_until("all nodes know", lambda: all(directory(name)["state"] == "unreachable" for name in NODE_NAMES))
+    wait_until("all nodes stay", lambda: all(health(name) == "ready" for name in NODE_NAMES) and len(holders()) == 1)
+    print("no node reaches the directory, and all pass their health checks")
+
+
+JOURNEYS = {"nginx": nginx, "nginx-plain": nginx_plain, "haproxy": haproxy, "keepalived": keepalived, "directory": lost_directory}
