@@ -13,6 +13,9 @@ pub const PAGE: HeaderName = HeaderName::from_static("watchword-page");
 /// The request header of a call that a page makes by itself, as a live view does. Such a call does not
 /// keep a session from timing out. Its value does not matter.
 pub const BACKGROUND: HeaderName = HeaderName::from_static("watchword-background");
+/// The request header of a call whose answer goes into a file. If it has logs or personal data, the audit
+/// log records the export. Its value does not matter.
+pub const EXPORT: HeaderName = HeaderName::from_static("watchword-export");
 /// The request header by which a caller accepts the last state of a node that is cut off. Its only
 /// value is [`LAST_STATE_ALLOWED`].
 pub const LAST_STATE: HeaderName = HeaderName::from_static("watchword-last-state");

@@ -10,7 +10,7 @@ use futures::StreamExt;
 use futures::future::BoxFuture;
 use watchword_api::wire::late_refusal;
 use watchword_api::{
-    BACKGROUND, CallError, Client, DryRun, EncodedRequest, LAST_STATE, LAST_STATE_ALLOWED,
+    BACKGROUND, EXPORT, CallError, Client, DryRun, EncodedRequest, LAST_STATE, LAST_STATE_ALLOWED,
     Operation, PAGE, ProblemCode, Reply, Transport, UnexpectedAnswer,
 };
 use watchword_base::compiled_here;
@@ -67,6 +67,9 @@ impl Transport for VisitorTransport<'_> {
         }
         if self.0.is_background {
             request.headers_mut().insert(BACKGROUND, HeaderValue::from_static("yes"));
+        }
+        if self.0.is_export {
+            request.headers_mut().insert(EXPORT, HeaderValue::from_static("yes"));
         }
         let is_signed_in = self.0.has_session();
         let is_dry_run = request.uri().query().is_some_and(DryRun::is_in);
@@ -191,6 +194,7 @@ impl Visitor {
 
     fn client(&self) -> Client<VisitorTransport<'_>> {
         let client = Client::new(VisitorTransport(self));
+        let client = self.ticket.as_deref().into_iter().fold(client, Client::with_ticket);
         match &self.secret {
             Some(secret) => client.with_secret(secret),
             None => client,

@@ -89,6 +89,10 @@ pub struct Visitor {
     user_language: Option<String>,
     /// Whether a page has sent the request by itself. Its calls do not keep a session from timing out.
     pub is_background: bool,
+    /// Whether the answer is a file. Its calls are then recorded as an export.
+    pub is_export: bool,
+    /// The reason or ticket of the changes that this request makes.
+    pub ticket: Option<String>,
     /// Whether htmx has sent the request.
     pub(crate) is_htmx: bool,
     /// Whether the browser uses no TLS, as at `http://localhost`. Some keep no cookie there that is
@@ -133,6 +137,8 @@ impl FromRequestParts<Site> for Visitor {
             },
             user_language,
             is_background: false,
+            is_export: false,
+            ticket: None,
             is_htmx: headers.contains_key("hx-request"),
             is_plain: parts.extensions.get::<PlainHttp>().is_some(),
         })

@@ -2,6 +2,7 @@
 
 pub(crate) mod batch;
 pub mod connection;
+pub mod export;
 pub mod hint;
 pub mod last_state;
 pub mod sign_in;

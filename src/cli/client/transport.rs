@@ -24,7 +24,7 @@ use watchword_keys::tls;
 use crate::Failure;
 use crate::client::last_state::LastState;
 use crate::client::socket::NodeSocket;
-use crate::client::unaware;
+use crate::client::{export, unaware};
 
 const HTTPS_PORT: u16 = 443;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -97,6 +97,7 @@ impl Transport for HttpTransport {
         if self.last_state != LastState::Refused && request.method().is_safe() {
             request.headers_mut().insert(LAST_STATE, LAST_STATE_ALLOWED);
         }
+        export::mark(request.headers_mut());
         sender.ready().await?;
         let (head, mut body) = sender.send_request(request.map(Full::new)).await?.into_parts();
         let mut received = Vec::new();

@@ -19,7 +19,7 @@ use watchword_base::sender::Sender;
 use super::error::{ApiError, ApiResult};
 use super::request::{is_json, read_body};
 use super::route::{Inputs, check};
-use super::{caller, journal, precondition, slow_answer};
+use super::{caller, export, journal, precondition, slow_answer};
 
 /// An operation that is being carried out.
 pub(super) type Pending = BoxFuture<'static, ApiResult<Response<Bytes>>>;
@@ -96,6 +96,7 @@ async fn serve(
         RequestParts { path: &path, query: head.uri.query().unwrap_or_default(), body: &body };
     let demanded = precondition::read(method, &head.headers)?;
     let operation = (route.start)(admin.only_if(demanded.clone()), &request)?;
+    let operation = export::audited(operation, &admin, &route.declaration, &head, &request);
     // No proxy stands before the socket, or between a node's pages and its API.
     let is_remote = head.extensions.get::<Sender>().is_some()
         && head.extensions.get::<Arc<ConnectionSlot>>().is_some();

@@ -9,6 +9,7 @@ mod caller;
 mod config;
 mod dispatch;
 mod error;
+mod export;
 mod health;
 mod journal;
 mod metric_help;

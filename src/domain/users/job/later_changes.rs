@@ -93,6 +93,9 @@ impl LaterChanges {
     }
 
     fn see(&mut self, event: &Event) {
+        if event.is_export() {
+            return;
+        }
         if let Some(fields) = event.user.and_then(|user| self.fields.get_mut(&user)) {
             fields.extend_from_slice(&event.changes);
         }

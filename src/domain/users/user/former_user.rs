@@ -70,6 +70,7 @@ pub(super) fn former_users(
             Record::Attempt { attempt, .. } => {
                 note(attempt.user, attempt.time, &attempt.username, false);
             }
+            Record::Event(event) if event.is_export() => {}
             Record::Event(event) => {
                 note(event.user, event.time, &event.about, event.action == "user.delete");
             }

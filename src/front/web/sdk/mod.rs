@@ -28,6 +28,7 @@ use watchword_api::{
 use watchword_base::sender::Sender;
 
 use super::error::{ApiResult, ErrorDetails};
+use super::export::FromOwnPages;
 use super::route::{BodyLimits, discard};
 use super::server::CertificateDigest;
 use super::{caller, dispatch};
@@ -102,6 +103,7 @@ pub fn in_process_api(admin: Admin) -> Arc<InProcessApi> {
     let router = Router::new().nest_service(SDK_PATH, router(admin));
     Arc::new(move |mut request, from| {
         request.extensions_mut().insert(from);
+        request.extensions_mut().insert(FromOwnPages);
         let mut router = router.clone();
         Box::pin(async move {
             let Ok(response) = router.call(request).await;

@@ -54,14 +54,19 @@ impl Scene {
 
     /// Sends a request to this node.
     pub(crate) async fn send(&self, call: &Call) -> Reply {
-        let reply = answer(self.routers(), call.clone());
+        self.send_with(call, &[]).await
+    }
+
+    /// The same with further headers.
+    pub(crate) async fn send_with(&self, call: &Call, headers: &'static [(&str, &str)]) -> Reply {
+        let reply = answer(self.routers(), call.clone(), headers);
         self.run(|_| reply).await
     }
 
     /// The same, but the node stops working on it as soon as it has caused a record, as if it had died.
     /// Returns whether that has happened before the answer.
     pub(crate) async fn send_and_lose(&self, call: &Call) -> bool {
-        let reply = answer(self.routers(), call.clone());
+        let reply = answer(self.routers(), call.clone(), &[]);
         let lose = async move |node: Handles| {
             let (cluster, mut changes) = (node.cluster.clone(), node.cluster.changes());
             let records = || cluster.look(|state| state.history().next());
@@ -76,9 +81,11 @@ impl Scene {
     }
 }
 
-async fn answer(routers: Rc<Routers>, call: Call) -> Reply {
+async fn answer(routers: Rc<Routers>, call: Call, headers: &[(&str, &str)]) -> Reply {
     let (method, path) = call.route.split_once(' ').expect("a method and a path");
-    let request = Request::builder()
+    let request = headers
+        .iter()
+        .fold(Request::builder(), |request, (name, value)| request.header(*name, *value))
         .method(method)
         .uri(format!("{SDK_PATH}{path}"))
         .header(AUTHORIZATION, format!("Bearer {}", call.secret))

@@ -57,6 +57,11 @@ pub(in crate::console) fn with_preview(form: Form) -> Form {
     form.second_button("Preview impact", INTENT, Intent::Preview.word())
 }
 
+/// Whether the form was sent to get its impact as a file.
+pub(in crate::console) fn is_export(cx: &ConsoleRequest) -> bool {
+    Intent::of(cx) == Intent::Export
+}
+
 /// Whether the form was sent to be saved, and not only to look at its impact.
 pub(in crate::console) fn is_saving(cx: &ConsoleRequest) -> bool {
     matches!(Intent::of(cx), Intent::Review | Intent::Confirm)

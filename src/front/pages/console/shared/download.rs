@@ -7,12 +7,25 @@ use watchword_api::PASSPHRASE_BYTES_MIN;
 use watchword_sign_in::PageError;
 
 use crate::console::component::Field;
+use crate::console::impact;
 use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::RoutePath;
 use crate::console::shared::url::segment;
 
 /// The forms whose answer is a file. Nothing may be sent ahead of it, however long it takes.
 pub(in crate::console) const FORM_PATHS: [&str; 3] =
     ["/backups/download", "/campaigns/letters", "/tokens/download"];
+
+/// Whether a request asks for a file. The nodes record those that have logs or personal data.
+pub(in crate::console) fn is_requested(cx: &ConsoleRequest, route: Option<RoutePath>) -> bool {
+    let path = route.map_or("", |RoutePath(path)| path);
+    path.ends_with("/export")
+        || path.ends_with("/file")
+        || cx.query.has("csv")
+        || (cx.sent.is_some() && FORM_PATHS.contains(&path))
+        || impact::is_export(cx)
+}
 
 /// A file with this name and media type.
 pub(in crate::console) fn file(name: &str, media_type: &str, content: impl Into<Body>) -> Response {

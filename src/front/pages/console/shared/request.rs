@@ -19,9 +19,11 @@ use crate::console::component::{Actions, Card, Form, FormRefusal, Prose, Text, V
 use crate::console::manual::Chapter;
 use crate::console::own_account::BesidePortal;
 use crate::console::people::help_call;
+use crate::console::shared::download;
 use crate::console::shared::form_data::FormData;
 use crate::console::shared::navigation::Navigation;
-use crate::console::shared::route::{GivesAccess, RequiredPermission, ShowsAlerts};
+use crate::console::shared::route::{GivesAccess, RequiredPermission, RoutePath, ShowsAlerts};
+use crate::console::component::{TICKET, end};
 use crate::console::shared::url::address;
 use crate::console::{CONSOLE_FORM_BYTES_MAX, cut_off, remedy, restore_review};
 
@@ -60,6 +62,7 @@ impl FromRequest<Site> for ConsoleRequest {
         let Ok(mut visitor) = Visitor::from_request_parts(&mut parts, site).await;
         let is_live = parts.uri.path().starts_with("/live/");
         visitor.is_background = is_live;
+        let route = parts.extensions.get::<RoutePath>().copied();
         let shows_alerts =
             parts.method == Method::GET && parts.extensions.get::<ShowsAlerts>().is_some();
         let alerts =
@@ -116,7 +119,7 @@ impl FromRequest<Site> for ConsoleRequest {
             let boundary = kind.and_then(|kind| multer::parse_boundary(kind).ok());
             let body = Bytes::from_request(Request::from_parts(parts, body), site).await;
             let body = body.map_err(IntoResponse::into_response)?;
-            cx.sent = Some(match boundary {
+            let sent = match boundary {
                 Some(boundary) => {
                     cx.read_parts(body, boundary).await.map_err(|error| match error {
                         multer::Error::StreamSizeExceeded { .. } => {
@@ -126,11 +129,15 @@ impl FromRequest<Site> for ConsoleRequest {
                     })?
                 }
                 None => FormData::read(&body),
-            });
+            };
+            // A pasted text may have tabs or line breaks, which no header can carry.
+            cx.visitor.ticket = sent.given(TICKET).map(|text| text.replace(char::is_control, " "));
+            cx.sent = Some(end::merge(sent));
             if cx.is_read_only() {
                 return Err(PageError::refused("no changes were made").into_response());
             }
         }
+        cx.visitor.is_export = download::is_requested(&cx, route);
         Ok(cx)
     }
 }

@@ -17,6 +17,10 @@ pub(crate) struct Route {
 #[derive(Clone, Copy)]
 pub(in crate::console) struct RequiredPermission(pub(in crate::console) Permission);
 
+/// The path of a route, with its placeholders, as an extension of its requests.
+#[derive(Clone, Copy)]
+pub(in crate::console) struct RoutePath(pub(in crate::console) &'static str);
+
 /// Marks the requests for a page that shows what each node says about itself.
 #[derive(Clone, Copy)]
 pub(in crate::console) struct ShowsAlerts;
@@ -49,7 +53,8 @@ impl Route {
     }
 
     pub(in crate::console) fn add_to(self, router: Router<Site>) -> Router<Site> {
-        router.route(self.path, self.handler.layer(Extension(RequiredPermission(self.needs))))
+        let extensions = (Extension(RequiredPermission(self.needs)), Extension(RoutePath(self.path)));
+        router.route(self.path, self.handler.layer(extensions))
     }
 }
 

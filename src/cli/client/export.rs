@@ -1,0 +1,29 @@
+//! Tells the node when a command writes a file, so that the audit log records the export.
+//!
+//! A process runs one command, so this is kept for the whole process.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use clap::ArgMatches;
+use hyper::HeaderMap;
+use hyper::header::HeaderValue;
+use watchword_api::EXPORT;
+
+static WRITES_FILE: AtomicBool = AtomicBool::new(false);
+
+/// Finds out whether the command that these arguments name writes a file.
+pub fn note_arguments(matches: &ArgMatches) {
+    let mut command = matches;
+    while let Some((_, below)) = command.subcommand() {
+        command = below;
+    }
+    let has = |flag| matches!(command.try_get_one::<bool>(flag), Ok(Some(true)));
+    WRITES_FILE.store(has("csv") || has("excel"), Ordering::Relaxed);
+}
+
+/// Says so in the headers of a request.
+pub(super) fn mark(headers: &mut HeaderMap) {
+    if WRITES_FILE.load(Ordering::Relaxed) {
+        headers.insert(EXPORT, HeaderValue::from_static("yes"));
+    }
+}
