@@ -1,4 +1,4 @@
-//! The recipients of alerts, and how a message reaches each: by email or by webhook.
+//! The recipients of alerts, and how a message reaches each: by email, webhook or syslog.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -15,11 +15,13 @@ use watchword_base::error_chain::chain;
 use watchword_core::history::notice::AlertRoutes;
 use watchword_core::history::secret::origin;
 use watchword_core::language::Language;
+use watchword_core::node::NodeId;
 use watchword_core::provider::{Medium, ProviderEntry};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_delivery::letter::Letter;
 use watchword_delivery::{Alert, AlertStatus, Deliveries, Message, Webhook};
+use watchword_domain_logs::syslog_server::SyslogServer;
 use watchword_domain_operations::provider::test_alert;
 
 use super::digest;
@@ -39,6 +41,7 @@ pub(super) enum Recipient {
     Webhook(String),
     /// A webhook that is a provider.
     Provider(ProviderEntry),
+    Syslog(SyslogServer),
 }
 
 /// Never shows the secret part of a URL.
@@ -48,13 +51,19 @@ impl fmt::Display for Recipient {
             Self::Mail(address) => f.write_str(address),
             Self::Webhook(url) => write!(f, "the webhook at {}", origin(url).unwrap_or_default()),
             Self::Provider((_, provider)) => write!(f, "webhook {}", provider.fields.name),
+            Self::Syslog(server) => write!(f, "syslog server {}", server.address),
         }
     }
 }
 
 impl Recipient {
     pub(super) fn all(state: &State) -> Vec<Self> {
-        Self::of(&state.alert_routes())
+        let mut all = Self::of(&state.alert_routes());
+        let settings = state.settings();
+        if settings.syslog_alerts() != 0 && !settings.syslog_server().is_empty() {
+            all.push(Self::Syslog(SyslogServer::of(settings)));
+        }
+        all
     }
 
     pub(super) fn of(routes: &AlertRoutes) -> Vec<Self> {
@@ -78,6 +87,9 @@ impl Recipient {
                 id: digest(&id.to_string()),
                 gets_updates: provider.fields.gets_updates,
             },
+            Self::Syslog(server) => {
+                Subscriber { id: digest(&format!("syslog {}", server.address)), gets_updates: true }
+            }
         }
     }
 }
@@ -92,7 +104,8 @@ impl Handler<api::TestAlerts> for Dispatcher {
         let test = async |to: Recipient| {
             (
                 to.to_string(),
-                to.send(&admin.reach.deliveries, &alert, &envelope, Duration::ZERO).await,
+                to.send(admin.node(), &admin.reach.deliveries, &alert, &envelope, Duration::ZERO)
+                    .await,
             )
         };
         let mut results = join_all(Recipient::all(&state).into_iter().map(test)).await;
@@ -217,7 +230,7 @@ impl Recipient {
         alert: &Alert,
         envelope: &Envelope,
     ) -> Result<(), String> {
-        let sent = self.send(deliveries, alert, envelope, SEND_TIMEOUT).await;
+        let sent = self.send(replica.node(), deliveries, alert, envelope, SEND_TIMEOUT).await;
         if let Self::Mail(address) = self {
             let noting = note_alert(replica, address, sent.as_ref().err().map(String::as_str));
             if !matches!(tokio::time::timeout(NOTE_TIMEOUT, noting).await, Ok(Ok(()))) {
@@ -229,6 +242,7 @@ impl Recipient {
 
     async fn send(
         &self,
+        node: NodeId,
         deliveries: &Deliveries,
         alert: &Alert,
         envelope: &Envelope,
@@ -239,6 +253,7 @@ impl Recipient {
                 let webhook = Webhook::new(url, None).map_err(|error| chain(&error))?;
                 return deliveries.post(&webhook, alert).await.map_err(|error| chain(&error));
             }
+            Self::Syslog(server) => return server.send_alert(deliveries, node, alert).await,
             Self::Provider(provider) => {
                 (std::slice::from_ref(provider), Message::Alert(alert.clone()))
             }

@@ -7,6 +7,8 @@ mod audit;
 mod event;
 pub mod report;
 pub mod syslog;
+pub mod syslog_accounting;
+pub mod syslog_server;
 mod verification;
 
 /// Lists and verifies the logs.

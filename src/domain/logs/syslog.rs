@@ -1,4 +1,4 @@
-//! Sends all logins and changes to a syslog server: RFC 5424 over TLS (RFC 5425) or TCP (RFC 6587).
+//! Sends all logins and changes to the [syslog server](crate::syslog_server).
 //!
 //! The leader reads them from its archive, and the log records how far it has come. The next leader
 //! goes on from there. So a record may arrive twice, but none is left out.
@@ -6,51 +6,32 @@
 //! A receiver must be able to drop duplicates and to notice a loss. Numbers alone allow neither, because
 //! after a restore they count on from an earlier one. So each message has an `id` that follows from its record,
 //! and each number has a message, even if its record is not shown.
-//!
-//! Syslog has no acknowledgement. So each batch has a connection of its own, and counts as delivered
-//! when the server has answered its end (RFC 5425 section 4.4).
 
-use std::io;
 use std::ops::{ControlFlow, Range};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use serde_json::{Value, json};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use watchword_admin_kit::address::{SYSLOG_PORT, host_and_port};
+use serde_json::json;
 use watchword_admin_kit::history::{attempt, audit};
 use watchword_admin_kit::{AdminError, LeaderTask, Replica, Result};
 use watchword_api::AttemptView;
-use watchword_base::clock::rfc3339;
 use watchword_base::error_chain::chain;
-use watchword_base::{compiled_here, output};
+use watchword_base::compiled_here;
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
 use watchword_core::command::NoteForwarded;
-use watchword_core::directory::Trust;
 use watchword_core::format::Format;
 use watchword_core::history::record::Record;
 use watchword_core::history::visibility::Visibility;
 use watchword_core::login::attempt::Asker;
-use watchword_core::settings::Settings;
-use watchword_core::sha256::sha256_of;
 use watchword_core::state::State;
-use watchword_core::time::Timestamp;
 use watchword_delivery::Deliveries;
-use watchword_keys::tls;
-use watchword_keys::tls::parse_digests;
 
-const PLAIN_PORT: u16 = 514;
+use crate::syslog_server::{INFO, Message, NOTICE, SyslogServer, message_id};
+
 /// Pause between two batches, unless there is more to send.
 const PAUSE: Duration = Duration::from_secs(2);
 /// Records of one batch at most.
 const BATCH: u64 = 50_000;
-/// How long the server may take for a batch.
-const TIMEOUT: Duration = Duration::from_secs(30);
-/// How long the server must keep the connection open behind a batch.
-const LINGER: Duration = Duration::from_millis(500);
-/// The facility `authpriv`, and the severities `notice` and `info` (RFC 5424 section 6.2.1).
-const NOTICE: u8 = 10 * 8 + 5;
-const INFO: u8 = 10 * 8 + 6;
 
 /// Clones share everything.
 #[derive(Clone)]
@@ -110,22 +91,17 @@ impl Syslog {
             self.note(None);
             return Ok(false);
         };
-        let settings = self.replica.cluster.look(|state| state.settings().clone());
+        let server = self.replica.cluster.look(|state| SyslogServer::of(state.settings()));
         let records = next..end.min(next + BATCH);
         if records.is_empty() || self.replica.cluster.lacks_history(&records) {
             return Ok(false);
         }
         let (cluster, node, batch) =
             (self.replica.cluster.clone(), self.replica.node(), records.clone());
-        let is_counted = settings.syslog_is_counted();
+        let is_counted = server.is_counted;
         let frames = off_thread(move || frames(&cluster, node, batch, is_counted)).await;
         let sent = match frames.map_err(|_| AdminError::UnexpectedResult)? {
-            Ok(frames) => {
-                match tokio::time::timeout(TIMEOUT, self.deliver(&settings, &frames)).await {
-                    Ok(sent) => sent.map_err(|error| chain(&error)),
-                    Err(_) => Err("the connection timed out".to_owned()),
-                }
-            }
+            Ok(frames) => server.send(&self.deliveries, &frames).await,
             Err(error) => Err(chain(&error)),
         };
         self.note(sent.clone().err());
@@ -133,39 +109,6 @@ impl Syslog {
             self.replica.propose_alone(NoteForwarded { next: records.end }.into()).await?;
         }
         Ok(sent.is_ok() && records.end < end)
-    }
-
-    async fn deliver(&self, settings: &Settings, frames: &[u8]) -> io::Result<()> {
-        let (server, fingerprint) = (settings.syslog_server(), settings.syslog_fingerprint());
-        let usual = if settings.syslog_has_tls() { SYSLOG_PORT } else { PLAIN_PORT };
-        let (host, port) = host_and_port(&server, usual).ok_or(io::ErrorKind::InvalidInput)?;
-        let trust = match &*fingerprint {
-            "" => Trust::System,
-            digest => {
-                Trust::Fingerprints(parse_digests(&[digest.to_owned()]).map_err(io::Error::other)?)
-            }
-        };
-        let advice = "enter it in the setting syslog.fingerprint";
-        let tls = settings.syslog_has_tls().then(|| tls::client(&trust, None, advice));
-        let tls = tls.transpose().map_err(io::Error::other)?;
-        let mut wire = self.deliveries.open(host, port, tls).await?;
-        wire.write_all(frames).await?;
-        wire.flush().await?;
-        // An end that comes before ours is no answer: the server is full, or stops.
-        if tokio::time::timeout(LINGER, wire.read(&mut [0])).await.is_ok() {
-            return Err(io::Error::other(
-                "the server closed the connection unexpectedly; it may be overloaded, or \
-                 require TLS or a client certificate",
-            ));
-        }
-        wire.shutdown().await?;
-        // A server that closes without having read everything resets the connection.
-        match wire.read(&mut [0]).await {
-            Ok(0) => Ok(()),
-            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(()),
-            Ok(_) => Err(io::Error::other("unexpected response; this may not be a syslog server")),
-            Err(error) => Err(error),
-        }
     }
 }
 
@@ -203,14 +146,6 @@ struct Batch<'a> {
     frames: Vec<u8>,
 }
 
-/// What a message says about its record.
-struct Message {
-    priority: u8,
-    time: Option<Timestamp>,
-    kind: &'static str,
-    content: Value,
-}
-
 impl<'a> Batch<'a> {
     fn new(state: &'a State, node: u64, first: u64, is_counted: bool) -> Self {
         Self { state, node, is_counted, next: first, frames: Vec::new() }
@@ -230,26 +165,15 @@ impl<'a> Batch<'a> {
         }
     }
 
-    fn push(&mut self, identity: &[u8], Message { priority, time, kind, content }: Message) {
-        let Self { state, node, next: number, .. } = *self;
-        let hash = sha256_of(&[&number.to_be_bytes(), identity]);
-        let id = hash.first_chunk().copied().map_or(0, u128::from_be_bytes);
-        let epoch = state.nodes().epoch();
-        let json =
-            json!({"id": format!("{id:032x}"), "epoch": epoch, "record": number, kind: content});
-        let json = json.to_string();
-        let json = output::json(&json);
-        let time = time.map_or_else(|| "-".to_owned(), rfc3339);
-        let line = format!("<{priority}>1 {time} node-{node} watchword - {kind} - {json}");
-        self.frames.extend(frame(&line, self.is_counted).bytes());
+    fn push(&mut self, identity: &[u8], message: Message) {
+        let envelope = json!({
+            "id": message_id(&[&self.next.to_be_bytes(), identity]),
+            "epoch": self.state.nodes().epoch(),
+            "record": self.next,
+        });
+        self.frames.extend(message.frame(envelope, self.node, self.is_counted).bytes());
         self.next += 1;
     }
-}
-
-/// Ends a message with a line feed, at which Splunk and Logstash split. The length includes it, so a
-/// server that counts finds the next length right behind it (RFC 6587 section 3.4).
-fn frame(message: &str, is_counted: bool) -> String {
-    if is_counted { format!("{} {message}\n", message.len() + 1) } else { format!("{message}\n") }
 }
 
 fn message(state: &State, number: u64, record: &Record) -> Message {
@@ -286,15 +210,10 @@ fn message(state: &State, number: u64, record: &Record) -> Message {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::Value;
     use watchword_core::history::record::SignedDigest;
 
     use super::*;
-
-    #[test]
-    fn the_counted_bytes_of_a_message_end_with_a_line_feed() {
-        assert_eq!(frame("<85>1 ü", true), "9 <85>1 ü\n");
-        assert_eq!(frame("<85>1 ü", false), "<85>1 ü\n");
-    }
 
     /// The JSON of the messages for the numbers 10 to 14, of which only these have records.
     fn messages(records: &[(u64, Record)]) -> Vec<Value> {

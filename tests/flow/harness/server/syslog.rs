@@ -31,12 +31,23 @@ impl Scene {
 impl SyslogServer {
     /// The header and the content of each login so far, in their order.
     pub(crate) fn logins(&self) -> Vec<(String, Value)> {
+        self.messages("login")
+    }
+
+    /// The same for the messages of any kind.
+    pub(crate) fn messages(&self, kind: &str) -> Vec<(String, Value)> {
         let parts = |line: &str| {
-            let (header, json) = line.split_once(" login - ")?;
+            let (header, json) = line.split_at(line.find('{')?);
+            let header = header.strip_suffix(&format!(" {kind} - "))?;
             let mut record: Value = serde_json::from_str(json).expect("JSON");
-            Some((header.to_owned(), record["login"].take()))
+            Some((header.to_owned(), record[kind].take()))
         };
         self.0.borrow().lines().filter_map(parts).collect()
+    }
+
+    /// All that it has taken.
+    pub(crate) fn text(&self) -> String {
+        self.0.borrow().clone()
     }
 
     async fn serve(self) -> turmoil::Result {
