@@ -11,11 +11,12 @@ const PAGE: &str = "docs/applications/catalogue.md";
 /// What follows this line of the page is made here.
 const MARK: &str =
     "<!-- The rest is made from the catalogue's files: see develop/extending.md. -->\n";
-const GROUPS: [(&str, &str); 5] = [
+const GROUPS: [(&str, &str); 6] = [
     ("gateways", "VPN and remote access"),
     ("saml_gateways", "VPN with browser sign-in"),
     ("web", "Web applications"),
     ("systems", "Windows, Linux and Wi-Fi"),
+    ("switches", "Switches and routers"),
     ("protocols", "Other applications"),
 ];
 /// The entries whose guides have their steps, and say what was tested.

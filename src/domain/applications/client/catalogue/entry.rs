@@ -67,6 +67,7 @@ pub(super) enum Group {
     SamlGateways,
     Web,
     Systems,
+    Switches,
     Protocols,
 }
 
@@ -151,6 +152,7 @@ impl Group {
             Self::SamlGateways => "VPN with browser sign-in",
             Self::Web => "Web applications",
             Self::Systems => "Windows, Linux and Wi-Fi",
+            Self::Switches => "Switches and routers",
             Self::Protocols => "Other applications",
         }
     }
