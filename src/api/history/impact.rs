@@ -153,6 +153,10 @@ state_words! {
         AccountUnconfirmed = "account-unconfirmed",
         /// The user's methods work with the REST API, but not if the application uses SOAP.
         NotOverSoap = "not-over-soap",
+        /// The application sends the user's password, which it must not without primary authentication.
+        PasswordUnexpected = "password-unexpected",
+        /// The application sends no password, which it must with primary authentication.
+        PasswordNotSent = "password-not-sent",
     }
 }
 
@@ -201,8 +205,9 @@ pub struct AffectedUser {
     pub applications: Vec<String>,
     /// Why: `not-in-group`, `network-denied`, `unknown-user`, `account-inactive`, `not-enrolled`,
     /// `no-allowed-method`, `method-not-allowed`, `mfa-required`, `password-only`, `trusted-network`,
-    /// `exempt`, `no-password`, `method-not-supported`, `recovery-codes-only`, `account-unconfirmed` or
-    /// `not-over-soap`. For a user who gains access, these are why they are denied now.
+    /// `exempt`, `no-password`, `method-not-supported`, `recovery-codes-only`, `account-unconfirmed`,
+    /// `not-over-soap`, `password-unexpected` or `password-not-sent`. For a user who gains access, these are
+    /// why they are denied now.
     pub reasons: Vec<ImpactReason>,
     /// How many of the user's sign-ins it affects.
     pub sign_ins: u64,
@@ -271,6 +276,8 @@ impl ImpactReason {
             Self::RecoveryCodesOnly => "recovery codes only",
             Self::AccountUnconfirmed => "user could not be looked up in the directory",
             Self::NotOverSoap => "method not supported with SOAP",
+            Self::PasswordUnexpected => "denied until the application stops sending the password",
+            Self::PasswordNotSent => "denied until the application sends the password",
         };
         if effect == ImpactEffect::GainsAccess {
             format!("currently denied ({label})")

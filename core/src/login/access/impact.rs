@@ -4,12 +4,14 @@
 //! and one in the state after the change. Both have today's groups and devices. Neither has what passes by
 //! itself: locks, bypasses, temporary access passes, and remembered logins and browsers.
 
-use crate::client::ClientPolicy;
+use crate::client::{Client, ClientKind, ClientPolicy, FirstFactor, Requirement};
 use crate::factor::Factor;
 use crate::id::{ClientId, UserId};
+use crate::login::access::front::Front;
 use crate::login::access::outlook::{Choices, Doubt, Outlook};
 use crate::login::access::password_source::Accounts;
-use crate::login::access::{Origin, Situation};
+use crate::login::access::{Origin, Situation, Waiver};
+use crate::login::attempt::Asker;
 use crate::login::lockout::admission::Entrance;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -52,6 +54,17 @@ pub struct Impact {
     pub before: Outlook,
     /// How it would go after the change.
     pub after: Outlook,
+    /// Why the user loses access although `after` is open.
+    pub mismatch: Option<PasswordMismatch>,
+}
+
+/// Why a sign-in would fail although its outlook is open: the application goes on sending what it sends today.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PasswordMismatch {
+    /// It sends the password, and primary authentication is turned off.
+    Unexpected,
+    /// It sends none, and primary authentication is turned on.
+    Missing,
 }
 
 impl PastLogin<'_> {
@@ -64,10 +77,14 @@ impl PastLogin<'_> {
         accounts: &Accounts,
         now: Timestamp,
     ) -> Option<Impact> {
+        let (outlook, doubt) = self.outlook(after, accounts, now)?;
+        let mismatch = self.mismatch(before, after, &outlook);
         let (before, old_doubt) = self.outlook(before, accounts, now)?;
-        let (after, doubt) = self.outlook(after, accounts, now)?;
+        let after = outlook;
+        let mismatch = mismatch.filter(|_| before.is_open() && after.is_open());
         let new_doubt = doubt.filter(|doubt| old_doubt != Some(*doubt));
         let effect = match (&before, &after) {
+            _ if mismatch.is_some() => Effect::LosesAccess,
             _ if !after.is_open() => before.is_open().then_some(Effect::LosesAccess)?,
             _ if !before.is_open() && matches!(doubt, Some(Doubt::Directory(_))) => return None,
             _ if !before.is_open() => Effect::GainsAccess,
@@ -82,7 +99,31 @@ impl PastLogin<'_> {
             }
             _ => return None,
         };
-        Some(Impact { effect, before, after })
+        Some(Impact { effect, before, after, mismatch })
+    }
+
+    /// Whether the application still sends what its policy expects. `outlook` is that `after` the change.
+    fn mismatch(
+        &self,
+        before: &State,
+        after: &State,
+        outlook: &Outlook,
+    ) -> Option<PasswordMismatch> {
+        let client = after.client(self.client)?;
+        let sends_password = before.client(self.client)?.policy.first_factor != FirstFactor::None;
+        let expects_password = client.policy.first_factor != FirstFactor::None;
+        if sends_password == expects_password {
+            return None;
+        }
+        // The API has a field for the password, and refuses a call in which that is unexpected or missing.
+        let is_api = client.kind == ClientKind::Sdk;
+        if expects_password {
+            return is_api.then_some(PasswordMismatch::Missing);
+        }
+        // Elsewhere, the password counts as a wrong passcode.
+        let is_typed = after.front(Asker::Client(self.client)) != Front::NoText;
+        let is_taken_for_passcode = is_typed && needs_passcode(client, outlook);
+        (is_api || is_taken_for_passcode).then_some(PasswordMismatch::Unexpected)
     }
 
     /// Whether the user can continue as before. Recovery codes are no method for every day.
@@ -126,5 +167,18 @@ impl PastLogin<'_> {
             doubt => doubt,
         };
         Some((outlook, doubt))
+    }
+}
+
+/// Whether a sign-in with this outlook needs a second factor if `client` has no primary authentication. Then
+/// only a signed request proves the name on which a waiver rests.
+fn needs_passcode(client: &Client, outlook: &Outlook) -> bool {
+    match (outlook, &client.kind) {
+        (Outlook::SecondFactor(_), _) => true,
+        (Outlook::Waived(waiver), ClientKind::Ldap(_)) => *waiver != Waiver::UnknownUser,
+        (Outlook::Waived(_), ClientKind::Radius(radius)) => {
+            radius.require_message_authenticator != Requirement::Yes && !radius.capabilities.signs
+        }
+        _ => false,
     }
 }

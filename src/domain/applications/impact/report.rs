@@ -12,7 +12,7 @@ use watchword_base::output::escaped;
 use watchword_core::access::role::UserScope;
 use watchword_core::factor::Factor;
 use watchword_core::id::{ClientId, DirectoryId, UserId};
-use watchword_core::login::access::impact::{Effect, Impact, PastLogin};
+use watchword_core::login::access::impact::{Effect, Impact, PasswordMismatch, PastLogin};
 use watchword_core::login::access::outlook::{Doubt, Outlook};
 use watchword_core::login::access::password_source::Accounts;
 use watchword_core::login::access::usable_method::Obstacle;
@@ -190,7 +190,12 @@ fn effect_of(effect: Effect) -> ImpactEffect {
 
 /// Names the rule that explains the effect: the new one, or for a gain the one that goes away.
 fn reason_of(impact: &Impact, user: Option<&User>) -> ImpactReason {
-    let Impact { effect, before, after } = impact;
+    let Impact { effect, before, after, mismatch } = impact;
+    match mismatch {
+        Some(PasswordMismatch::Unexpected) => return ImpactReason::PasswordUnexpected,
+        Some(PasswordMismatch::Missing) => return ImpactReason::PasswordNotSent,
+        None => {}
+    }
     let outlook = match effect {
         Effect::MayLoseAccess(Doubt::Directory(_)) => return ImpactReason::AccountUnconfirmed,
         Effect::MayLoseAccess(Doubt::Soap) => return ImpactReason::NotOverSoap,

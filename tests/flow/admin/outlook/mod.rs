@@ -2,6 +2,7 @@
 
 mod application;
 mod member;
+mod primary_authentication;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
