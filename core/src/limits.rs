@@ -382,6 +382,8 @@ pub const TRANSACTION_MS: u64 = 10 * 60 * 1000;
 pub const BINDINGS_MAX: usize = 100_000;
 /// Gateways whose coverage is recorded.
 pub const GATEWAYS_MAX: usize = 100_000;
+/// Blocked gateways.
+pub const GATEWAY_BLOCKS_MAX: usize = 10_000;
 /// How long a gateway counts as active after its latest request, in milliseconds.
 pub const GATEWAY_ACTIVE_MS: u64 = 30 * DAY_MS;
 /// How long a request shows that a gateway knows a node, in milliseconds. That spans a yearly drill.

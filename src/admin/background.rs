@@ -65,7 +65,9 @@ impl Admin {
             BackgroundTask::KeyOwners => leader.lead(KeyOwnerLookup { replica }).await,
             BackgroundTask::LapsedGrants => leader.lead(GrantSweeper { replica }).await,
             BackgroundTask::Reports => leader.lead(ReportSchedule::new(self.reporter())).await,
-            BackgroundTask::Syslog => leader.lead(services.syslog.clone()).await,
+            BackgroundTask::Syslog => {
+                tokio::join!(leader.lead(services.syslog.clone()), services.accounting.run());
+            }
             BackgroundTask::Upgrade => leader.lead(self.upgrade_finisher()).await,
             BackgroundTask::Certificate => {
                 let certificates = services.certificates.clone();

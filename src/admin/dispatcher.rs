@@ -12,6 +12,7 @@ use watchword_domain_applications::{
     ApiKeys, Applications, Gateways, Policies, Previews, RequestLog,
 };
 use watchword_domain_logs::syslog::Syslog;
+use watchword_domain_logs::syslog_accounting::AccountingSender;
 use watchword_domain_logs::{Logs, Reports};
 use watchword_domain_operations::RestoreReviews;
 use watchword_domain_operations::cluster::declaration::DeclaredNode;
@@ -23,6 +24,7 @@ use watchword_domain_users::{
 };
 
 use crate::alert::gauge::AlertGauges;
+use crate::export::Readings;
 use crate::outbox::Records;
 use crate::setup::public_port::PublicPort;
 use crate::{Admin, Hook, Host, NodeDeclaration, PeopleReader};
@@ -53,12 +55,14 @@ pub struct Services {
     pub(crate) sources: Sources,
     pub(crate) scim: Scim,
     pub(crate) syslog: Syslog,
+    pub(crate) accounting: AccountingSender,
     pub(crate) certificates: Certificates,
     pub(crate) backups: Backups,
     pub(crate) declaration: DeclaredNode,
     pub(crate) public_port: Arc<PublicPort>,
     pub(crate) alert_gauges: AlertGauges,
     pub(crate) outbox: Records,
+    pub(crate) exports: Readings,
 }
 
 impl Dispatcher {
@@ -79,6 +83,7 @@ impl Dispatcher {
             sources: Sources { sync: sync.clone() },
             scim: Scim { sync },
             syslog: Syslog::new(replica.clone(), deliveries.clone()),
+            accounting: AccountingSender::new(replica.clone(), deliveries.clone()),
             certificates: Certificates::new(
                 replica.clone(),
                 deliveries.clone(),
@@ -89,6 +94,7 @@ impl Dispatcher {
             public_port: Arc::default(),
             alert_gauges: AlertGauges::default(),
             outbox: Records::default(),
+            exports: Readings::default(),
         }))
     }
 

@@ -7,7 +7,9 @@ mod alert;
 mod background;
 mod claims_preview;
 mod configuration;
+mod directory_health;
 mod dispatcher;
+mod export;
 mod outbox;
 mod peer;
 mod personal_data;
@@ -30,6 +32,7 @@ pub use alert::gauge::AlertGauge;
 pub use background::BackgroundTask;
 use dispatcher::Dispatcher;
 pub use dispatcher::{Dispatch, NodeSetup};
+pub use export::{DataRead, ReadPurpose};
 pub use watchword_admin_kit::address::host_and_port;
 pub use watchword_admin_kit::caller::record_version::Precondition;
 

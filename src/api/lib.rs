@@ -31,15 +31,19 @@ mod wording;
 
 pub use advice::{Advice, Remedy};
 pub use client::{CallError, Client, Transport};
+pub use cluster::directory_health::{DirectoryHealthView, DirectoryState};
 pub use cluster::join_command::NewNode;
 pub use cluster::lease_wording::{ALONE_PRICE, RECLAIM_RISK, lost_leases_note};
 pub use cluster::site::{SiteAdvice, SiteAdviceKind, SiteView, SurvivalView};
 pub use cluster::upgrade_effect::{UpgradeEffect, UpgradeEffectCode};
 pub use common::{DryRun, NoFields, Versioned, WAIT_SECONDS_MAX, Wait};
-pub use freshness::{BACKGROUND, LAST_STATE, LAST_STATE_ALLOWED, PAGE, STATE_AGE, state_age};
+pub use freshness::{
+    BACKGROUND, EXPORT, LAST_STATE, LAST_STATE_ALLOWED, PAGE, STATE_AGE, state_age,
+};
 pub use gateway::disconnect_rule::*;
 pub use history::alert_code::AlertCode;
 pub use history::evidence_wording::{EvidenceRow, EvidenceSection};
+pub use history::gateway_identity::GatewayIdentityView;
 pub use history::reason_code::{ReasonCode, SignInStage};
 pub use history::security_wording::SecurityRow;
 use http::HeaderName;
@@ -79,6 +83,8 @@ pub const SDK_PATH: &str = "/MultiFactorAuthWebServiceSdk/v1";
 pub const SOAP_PATH: &str = "/MultiFactorAuthWebServiceSdk/PfWsSdk.asmx";
 /// The header that names a request, so that it is carried out once however often it is sent.
 pub const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
+/// The header with the reason or ticket of a request's changes, for the audit log.
+pub const TICKET: HeaderName = HeaderName::from_static("watchword-ticket");
 /// The header that names the administrator whose rights a request at a node's socket has.
 pub const ACTING_AS: HeaderName = HeaderName::from_static("watchword-as");
 

@@ -292,6 +292,9 @@ impl LoginParts {
     fn refresh_client(&self, request: &mut Request) -> Result<(), Error> {
         let Some(id) = request.asker.client() else { return Ok(()) };
         self.decider.look(|state| match state.client(id) {
+            Some(_) if state.blocks_sender(request.asker, request.gateway.as_deref()) => {
+                Err(Error::ClientChanged)
+            }
             Some(client) if client.revision != request.client_revision => {
                 if !client.accepts_revision(request.client_revision) {
                     return Err(Error::ClientChanged);

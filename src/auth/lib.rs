@@ -15,6 +15,7 @@
 //! | [`web::WebTokens`], [`RadiusClients`] | `web`, `gateway` | Issue SSO tokens; take accounting |
 //! | [`Limits`], `Retries` | `limit`, `retry` | Limit guesses; recognise a repeated request |
 //! | [`Factors`], [`Replies`], [`Tickets`], [`Observations`] | `factor`, `reply`, `observe` | Verify one factor; make challenges, outcomes and tickets; count and log |
+//! | [`DirectoryAccess`] | `directory_access` | Asks a directory, from this node or through another |
 //! | [`Decider`] | `decider` | Reads the state and proposes |
 
 mod alone;
@@ -23,6 +24,7 @@ mod authenticate;
 mod backends;
 mod bind;
 mod decider;
+mod directory_access;
 mod examine;
 mod factor;
 mod gateway;
@@ -49,6 +51,8 @@ pub use backends::Backends;
 pub use bind::{BindOutcome, BindRequest, Binds, Bound, own_directory};
 pub use decider::Decider;
 pub use decider::peer_request::PeerRequest;
+pub use directory_access::DirectoryAccess;
+pub use directory_access::health::{DirectoryHealth, NodeReport};
 pub use examine::Verifier;
 pub use examine::account_lookup::look_up_accounts;
 pub use examine::newcomer::FetchUser;
@@ -62,6 +66,7 @@ pub use factor::password::{
 pub use factor::password_strength::PasswordOwner;
 pub use factor::pin::PinError;
 pub use gateway::clients::{AccountingResult, RadiusClients};
+pub use gateway::{AccountingFeed, AccountingRecord, AccountingUsage, FeedBatch};
 pub use gateway::{
     AccountingQueue, DrillWatch, FirstRequest, GatewayMonitor, LatestRequests, QueueFull,
     ReceivedReport,
@@ -95,5 +100,5 @@ pub use request::{Credential, Error, Grant, Outcome, Request, Requester, Session
 pub use transaction::{Check, CheckOutcome, TransactionStatus, TransactionStep, Transactions};
 pub use watchword_delivery::{Subscription, SubscriptionKeys};
 pub use watchword_directory::{
-    ConnectedServer, DirectoryConnection, NewPasswordError, Relayed, RelayedReply,
+    Condition, ConnectedServer, DirectoryConnection, NewPasswordError, Relayed, RelayedReply,
 };

@@ -19,8 +19,9 @@ use crate::out_of_band::call::Calls;
 use crate::retry::Retries;
 use crate::web::WebTokens;
 use crate::{
-    Backends, Decider, Deputy, DirectoryAccess, Factors, GatewayMonitor, Limits, Observations, PagePorts,
-    PasswordVerifierPool, Prompts, RadiusClients, RecentErrors, Replies, Tickets, Verifier,
+    Backends, Decider, Deputy, DirectoryAccess, Factors, GatewayMonitor, Limits, Observations,
+    PagePorts, PasswordVerifierPool, Prompts, RadiusClients, RecentErrors, Replies, Tickets,
+    Verifier,
 };
 
 /// Decides logins: see [`Logins::authenticate`]. Clones share everything.

@@ -43,7 +43,13 @@ pub struct NodeArgs {
     #[arg(long = "request", value_name = "ID", global = true)]
     pub request: Option<String>,
     /// Ticket number or justification, which the audit log stores with each change
-    #[arg(long, value_name = "TEXT", env = "WATCHWORD_TICKET", hide_env_values = true, global = true)]
+    #[arg(
+        long,
+        value_name = "TEXT",
+        env = "WATCHWORD_TICKET",
+        hide_env_values = true,
+        global = true
+    )]
     pub ticket: Option<String>,
     /// If the node is disconnected from the cluster, use its last known state, which may be out of
     /// date

@@ -92,7 +92,10 @@ impl DirectoryError {
     pub fn diagnosis(&self) -> Option<Diagnosis> {
         let condition = match self {
             Self::Unreachable { source, .. } => {
-                return Some(Diagnosis { condition: source.condition()?, reason: chain(&**source) });
+                return Some(Diagnosis {
+                    condition: source.condition()?,
+                    reason: chain(&**source),
+                });
             }
             Self::Overloaded(_) => Condition::Busy,
             Self::Trust { .. } => Condition::CertificateError,
@@ -111,7 +114,8 @@ impl Directories {
     /// account. `None`: only a sign-in can tell, as with winbind.
     #[compiled_here]
     pub async fn probe(&self, id: DirectoryId, directory: &Directory) -> Option<Diagnosis> {
-        if matches!(&directory.kind, DirectoryKind::Radius(target) if target.probe == Probe::Login) {
+        if matches!(&directory.kind, DirectoryKind::Radius(target) if target.probe == Probe::Login)
+        {
             return None;
         }
         match self.client(id, directory) {

@@ -241,6 +241,7 @@ fn main() -> ExitCode {
     client::hint::keep_options(&program, &matches);
     let arguments = Arguments::from_arg_matches(&matches)
         .unwrap_or_else(|error| error.format(&mut Arguments::command()).exit());
+    client::export::note_arguments(&matches);
     let done = client::last_state::around(&matches, || run(arguments.command));
     client::unaware::warn();
     match done {

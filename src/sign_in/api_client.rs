@@ -10,7 +10,7 @@ use futures::StreamExt;
 use futures::future::BoxFuture;
 use watchword_api::wire::late_refusal;
 use watchword_api::{
-    BACKGROUND, EXPORT, CallError, Client, DryRun, EncodedRequest, LAST_STATE, LAST_STATE_ALLOWED,
+    BACKGROUND, CallError, Client, DryRun, EXPORT, EncodedRequest, LAST_STATE, LAST_STATE_ALLOWED,
     Operation, PAGE, ProblemCode, Reply, Transport, UnexpectedAnswer,
 };
 use watchword_base::compiled_here;

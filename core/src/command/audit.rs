@@ -12,7 +12,7 @@ use crate::access::role::Grant;
 use crate::client::ExemptionScope;
 use crate::format::Fields;
 use crate::gateway::{Drill, DrillTotals};
-use crate::history::record::{Event, Record};
+use crate::history::record::{Event, FieldChange, Record};
 use crate::https::AcmeKeyType;
 use crate::id::{
     AccessId, BrowserId, CampaignId, ClientId, DeviceId, DirectoryId, GroupId, ObjectId, PolicyId,
@@ -43,6 +43,11 @@ pub(super) trait Audited {
     /// The reason that was given for it.
     fn reason(&self) -> Option<&Arc<str>> {
         None
+    }
+
+    /// What its audit record says beyond the fields that it has changed.
+    fn details(&self) -> Vec<FieldChange> {
+        Vec::new()
     }
 
     /// Its record with this version, if a caller may make it depend on that.
@@ -133,6 +138,8 @@ pub(super) enum Target {
     LegacyServers,
     /// The cluster's certificate, and how it is renewed.
     Https,
+    /// Data that was only read.
+    Export,
     /// Something of which there is one: the feature level, the data key, the time.
     Cluster,
 }
@@ -197,6 +204,7 @@ impl Subject {
     /// users without a role, tokens in stock and SCIM groups cannot, and those come by the thousand.
     pub(super) fn may_concern_rights(&self, state: &State) -> bool {
         match self.user {
+            _ if matches!(self.target, Target::Export) => false,
             Some(user) => !state.grants(user).is_empty(),
             None => !matches!(self.target, Target::Devices(_) | Target::ScimGroup(..)),
         }
@@ -246,6 +254,7 @@ impl Subject {
             | Target::ScimGroup(..)
             | Target::Drill(_)
             | Target::GatewaySessions(_)
+            | Target::Export
             | Target::LegacyServers
             | Target::Https
             | Target::Cluster => {}
@@ -257,7 +266,7 @@ impl Subject {
     pub(super) fn fields(&self, state: &State) -> Fields {
         let mut fields = Fields::new(state.format());
         match &self.target {
-            Target::None => {}
+            Target::None | Target::Export => {}
             Target::User(id) => {
                 if let Some(user) = state.user(*id) {
                     fields.add("", user);

@@ -77,6 +77,7 @@ mod cluster {
     pub(super) mod note_alerts;
     pub(super) mod note_backup;
     pub(super) mod note_download;
+    pub(super) mod note_export;
     pub(super) mod note_exposure;
     pub(super) mod note_fingerprints;
     pub(super) mod note_forwarded;
@@ -134,16 +135,19 @@ mod directory {
 }
 
 mod gateway {
+    pub(super) mod block_gateway;
     pub(super) mod disconnect_user;
     pub(super) mod end_drill;
     pub(super) mod forget_gateway;
     pub(super) mod note_accounting;
     pub(super) mod note_drill_requests;
     pub(super) mod note_gateways;
+    pub(super) mod report_gateways;
     pub(super) mod review_disconnects;
     pub(super) mod settle_disconnects;
     pub(super) mod start_drill;
     pub(super) mod stop_drill;
+    pub(super) mod unblock_gateway;
 }
 
 mod group {
@@ -423,6 +427,7 @@ commands! {
         cluster::finish_review::FinishReview => Manual(Compare),
         cluster::name_reviewer::NameReviewer => Manual(Compare),
         cluster::note_download::NoteDownload => Manual(ReplaceAllSecrets),
+        cluster::note_export::NoteExport => NoEffect,
         cluster::reinstate::Reinstate => Manual(Compare),
         cluster::note_recovery_key_shown::NoteRecoveryKeyShown => Manual(ReplaceAllSecrets),
         cluster::remove_node::RemoveNode => Manual(CheckNodes),
@@ -450,11 +455,13 @@ commands! {
         directory::add_directory::AddDirectory => Traced,
         directory::edit_directory::EditDirectory => Traced,
         directory::remove_directory::RemoveDirectory => Traced,
+        gateway::block_gateway::BlockGateway => Manual(Compare),
         gateway::disconnect_user::DisconnectUser => NoEffect,
         gateway::forget_gateway::ForgetGateway => NoEffect,
         gateway::review_disconnects::ReviewDisconnects => NoEffect,
         gateway::start_drill::StartDrill => NoEffect,
         gateway::stop_drill::StopDrill => NoEffect,
+        gateway::unblock_gateway::UnblockGateway => Manual(Compare),
         group::add_group::AddGroup => Traced,
         group::grant_group_roles::GrantGroupRoles => Traced,
         group::link_group::LinkGroup => Manual(Compare),
@@ -560,6 +567,7 @@ commands! {
         gateway::note_accounting::NoteAccounting,
         gateway::note_drill_requests::NoteDrillRequests,
         gateway::note_gateways::NoteGateways,
+        gateway::report_gateways::ReportGateways,
         gateway::settle_disconnects::SettleDisconnects,
         https::advance_order::AdvanceOrder,
         login::answer_challenge::AnswerChallenge,

@@ -832,6 +832,8 @@ pub enum Countable {
     Campaigns,
     /// Notes on one user.
     Notes,
+    /// Blocked gateways of the cluster.
+    BlockedGateways,
 }
 
 impl fmt::Display for Countable {
@@ -878,6 +880,7 @@ impl fmt::Display for Countable {
             Self::AttestationRoots => "attestation roots",
             Self::Campaigns => "campaigns",
             Self::Notes => "notes per user",
+            Self::BlockedGateways => "blocked gateways",
         })
     }
 }

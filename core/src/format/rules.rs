@@ -200,6 +200,8 @@ rules! {
         keeps_local_groups,
         /// A new password in a directory ends its user's sessions.
         follows_directory_passwords,
+        /// A node that cannot reach a directory has another node ask it.
+        shares_directories,
 
         // Secrets and configuration files.
         /// The state has the fingerprints of secrets, and refuses one that was revoked.
@@ -222,6 +224,10 @@ rules! {
         /// Accounting finds its session in any spelling, repeats a failed disconnect, and reports restarts.
         /// A full table forgets ended sessions first.
         keeps_live_sessions,
+        /// A sign-in names the gateway or server that has sent it.
+        names_gateways,
+        /// Nodes report the name, the secret and the load balancer of each gateway.
+        describes_gateways,
         /// A SAML application can have certificates with which it signs its requests.
         verifies_saml_requests,
 
@@ -257,6 +263,10 @@ rules! {
         /// The state keeps the former names of applications. An audit record names its job, and a test
         /// sign-in its application.
         keeps_record_context,
+        /// An audit record can have a reason or ticket.
+        keeps_tickets,
+        /// A change that turns MFA off is always announced.
+        announces_mfa_off,
         /// A user without a method has longer to add one.
         extends_first_enrolment,
         /// A sign-in to a web application that the portal would have accepted opens the portal.

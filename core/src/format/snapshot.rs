@@ -172,6 +172,8 @@ parts! { |state, side|
     6.. in state.outbox => retried where [times: Outbox::correct_time], queued_count, address_changes;
     6.. => ticket_generations, last_ticket_generation;
     6.. => guests, former_client_names where [text];
+    6.. in state.gateways.coverage => details where [text], node_routes;
+    6.. in state.gateways.blocks => blocked;
 
     // The fields that no row above stores as a whole.
     in_parts: gap_state, receipts, sources, backups, leases, application_names, groups, transactions, gateways,

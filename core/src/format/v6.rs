@@ -4,6 +4,7 @@
 //! variant takes a free tag. [`super::layout`] explains both macros, and [`super::holds`] what stands
 //! after `where`.
 
+use core::net::IpAddr;
 use std::sync::Arc;
 
 use smol_str::SmolStr;
@@ -18,28 +19,33 @@ use crate::campaign::outreach::{EmailState, NewCode, Outreach};
 use crate::client::{
     Client, ExemptionScope, LdapClient, PolicyRules, SamlClient, UserExemption, WebClient,
 };
+use crate::command::IncompleteLogin;
 use crate::command::NoteRecoveryKeyShown;
 use crate::command::{
     AppliedRecord, Change, ChangeOrigin, Command, DecideLinks, DiscardToken, EndOtherSessions,
     FingerprintedSecret, FinishReview, NameReviewer, NoteFingerprints, NoteKeyOwners, Refusal,
     RequestInvitation, TakeOverKey, Transaction, UseKey, UserChange,
 };
+use crate::command::{BlockGateway, Countable, ReportGateways, UnblockGateway};
 use crate::command::{
     CloseGap, ConfirmRecoveryKey, NoteBackup, NoteJournal, ScheduleBackups, StartBackups,
 };
 use crate::command::{InviteApp, LoginClaim, QueueFraudReport, RetryMessages, TrackMessages};
-use crate::command::{NoteExposure, Reinstate, RemoveGroup};
+use crate::command::{NoteExport, NoteExposure, Reinstate, RemoveGroup};
 use crate::data_key::Secret;
 use crate::fingerprint::{FormerToken, SecretFingerprint};
 use crate::format::layout::{additions, layouts};
 use crate::gap::review::{Review, ReviewItem};
 use crate::gap::{Gap, GapCause, GapState, TotpFence};
+use crate::gateway::GatewayIdentity;
 use crate::gateway::{AccountingEvent, GatewaySession};
+use crate::gateway::{GatewayDetails, GatewayReport, RadiusGateway, ShownSecret, Sighting};
+use crate::history::notice::AuditTopic;
 use crate::id::{
     AccessId, CampaignId, ClientId, DeviceId, GroupId, ObjectId, PolicyId, ProviderId, SourceId,
     UserId,
 };
-use crate::login::attempt::Reason;
+use crate::login::attempt::{Attempt, Reason};
 use crate::node::NodeId;
 use crate::outbox::limits::SendingLimits;
 use crate::outbox::usage::{BulkRun, ProviderUsage};
@@ -89,6 +95,10 @@ additions! { V6:
         480 => TrackMessages(TrackMessages),
         481 => RetryMessages(RetryMessages),
         482 => QueueFraudReport(QueueFraudReport),
+        540 => ReportGateways(ReportGateways),
+        541 => BlockGateway(BlockGateway),
+        542 => UnblockGateway(UnblockGateway),
+        580 => NoteExport(NoteExport),
     }
 
     enum Permission {
@@ -124,6 +134,11 @@ additions! { V6:
         origin: ChangeOrigin,
         file: Option<FileDigest>,
         job: Option<Arc<str>> where [text],
+        ticket: Option<Arc<str>> where [text],
+    }
+
+    enum AuditTopic {
+        570 => MfaDisabled,
     }
 
     struct UserChange {
@@ -195,7 +210,16 @@ additions! { V6:
         480 => Job,
     }
 
+    struct Attempt {
+        gateway: Option<Arc<GatewayIdentity>> where [text],
+    }
+
+    struct IncompleteLogin {
+        gateway: Option<Arc<GatewayIdentity>> where [text],
+    }
+
     struct LoginClaim {
+        gateway: Option<Arc<GatewayIdentity>> where [text],
         test: Option<Arc<str>> where [text],
     }
 
@@ -232,12 +256,33 @@ additions! { V6:
         is_proved: bool,
     }
 
+    struct Sighting {
+        via: Option<IpAddr>,
+    }
+
+    enum Countable {
+        540 => BlockedGateways,
+    }
+
     enum AccountingEvent {
         360 => Restart,
     }
 }
 
 layouts! { V6:
+    struct NoteExport {
+        what: Arc<str> where [text],
+        permission: Permission,
+        filter: Arc<str> where [text],
+        user: Arc<str> where [text],
+    }
+
+    struct GatewayIdentity {
+        address: IpAddr,
+        name: SmolStr where [text],
+        nas_address: Option<IpAddr>,
+    }
+
     struct LinkCandidate {
         key: ObjectId,
         name: Arc<str> where [text],
@@ -552,6 +597,36 @@ layouts! { V6:
         per_minute: Option<u32>,
         per_day: Option<u32>,
     }
+
+    struct ReportGateways {
+        node: NodeId,
+        reports: Vec<GatewayReport> where [text],
+        routes: Arc<[IpAddr]>,
+    }
+
+    struct GatewayReport {
+        gateway: RadiusGateway,
+        name: SmolStr where [text],
+        via: Option<IpAddr>,
+        secret: Option<ShownSecret>,
+        is_accounting: bool,
+    }
+
+    struct ShownSecret {
+        fingerprint: SecretFingerprint,
+        was_previous: bool,
+    }
+
+    struct GatewayDetails {
+        name: SmolStr where [text],
+        secret: Option<ShownSecret>,
+        accounting_secret: Option<ShownSecret>,
+        has_failed_drill: bool,
+    }
+
+    struct BlockGateway(RadiusGateway)
+
+    struct UnblockGateway(RadiusGateway)
 
     struct NoteKeyOwners {
         owners: Vec<(AccessId, Option<UserId>)>,

@@ -2,17 +2,22 @@
 //! connected to them. `docs/develop/decisions/gateways.md` has the design.
 
 mod accounting;
+mod block;
 mod coverage;
 mod description;
 mod disconnect;
 mod drill;
+mod identity;
 mod label;
+mod report;
+mod route;
 mod session;
 mod trial;
 
 use core::net::IpAddr;
 
 pub use self::accounting::{AccountingEvent, AccountingReport};
+pub use self::block::GatewayBlocks;
 pub use self::coverage::{Coverage, Sighting};
 pub use self::description::{SessionAttribute, SessionDescription, SessionValue};
 pub(crate) use self::disconnect::RecentDisconnect;
@@ -22,6 +27,10 @@ pub use self::disconnect::{
 pub use self::drill::{
     Drill, DrillEnd, DrillEnding, DrillRole, DrillTotals, Drills, GatewayResult,
 };
+pub use self::identity::GatewayIdentity;
+pub(crate) use self::report::GatewayDetails;
+pub use self::report::{GatewayReport, SecretStatus, ShownSecret};
+pub use self::route::Routes;
 pub use self::session::{GatewaySession, GatewaySessions, SessionKey, SessionStatus};
 pub use self::trial::{DrillRequest, DrillVerdict, Handling, SignInKey};
 pub(crate) use self::trial::{IgnoredSignIn, Trial, TrialStage};
@@ -48,6 +57,8 @@ pub struct Gateways {
     pub drills: Drills,
     /// The sessions at applications that use Disconnect.
     pub sessions: GatewaySessions,
+    /// Those whose requests are dropped.
+    pub blocks: GatewayBlocks,
 }
 
 impl Gateways {
@@ -65,7 +76,7 @@ impl State {
     }
 
     /// Whether the application of `gateway` still takes requests from its address.
-    pub(crate) fn has_gateway(&self, gateway: RadiusGateway) -> bool {
+    pub fn has_gateway(&self, gateway: RadiusGateway) -> bool {
         let client = self.client(gateway.client).filter(|client| client.kind.reply().is_some());
         client.is_some_and(|client| {
             let ranges = client.radius().map(|radius| &radius.addresses);

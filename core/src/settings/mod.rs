@@ -226,6 +226,10 @@ integer_settings! {
     dead_voter_seconds, "cluster.dead_voter_seconds", 0, 60, 86_400,
         "How long a voter can be down before a learner replaces it, in seconds. Set to 0 to \
          disable automatic replacement.";
+    syslog_accounting, "syslog.accounting", 0, 0, 1,
+        "Whether RADIUS accounting is also sent to the syslog server (1 or 0).";
+    syslog_alerts, "syslog.alerts", 0, 0, 1,
+        "Whether alerts are also sent to the syslog server (1 or 0).";
     soap_enabled, "soap.enabled", 0, 0, 1,
         "Whether the Azure MFA Server SOAP service (PfWsSdk.asmx) is enabled for existing \
          scripts (1 or 0).";
@@ -288,8 +292,8 @@ const TEXTS: &[Setting] = &[
             among: &["roles", "keys", "exemptions", "exports", "recipients"],
             default: NOTHING,
         },
-        doc: "Changes that are reported to the alert recipients. Erasures, changes to log retention \
-         and removed recipients are always reported.",
+        doc: "Changes that are reported to the alert recipients. Turning MFA off, erasures, changes \
+         to log retention and removed recipients are always reported.",
     },
     Setting {
         key: "report.mail",

@@ -30,7 +30,7 @@ use watchword_core::outbox::address_digest as digest;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_domain_applications::api_key::owner;
-use watchword_domain_applications::gateway::alert;
+use watchword_domain_applications::gateway::{alert, secret};
 use watchword_domain_applications::logout::alert::overdue_alerts;
 use watchword_domain_operations::backup::schedule::alerts_of_backups;
 use watchword_domain_operations::cluster::lease::alert::{of_lease, of_leases};
@@ -77,6 +77,7 @@ impl Admin {
         alerts.extend(expiry_alert(&state));
         alerts.extend(overdue_alerts(&state, clock::now()));
         alerts.extend(alert::alerts(&state, clock::now()));
+        alerts.extend(secret::alerts(&state, clock::now()));
         alerts.extend(Schedule::of(&state).and_then(|it| it.alert(&state, clock::now())));
         alerts.retain(|alert| sees_nodes || alert.kind.stops_logins());
         let reach = state.reach(&self.context.actor, api::ListAlerts::NEEDS)?;
@@ -286,6 +287,7 @@ mod tests {
             has_reply: false,
             is_of_session: false,
             has_local_password: false,
+            gateway: None,
             alone: None,
             delay_ms: 0,
             node: None,

@@ -141,7 +141,8 @@ impl Caller {
     /// Names the permission. Also when the audit log would lose the request's ticket.
     pub fn authorize(&self, operation: &Declaration) -> Result<()> {
         operation.permissions().try_for_each(|permission| self.allow(permission))?;
-        if self.context.ticket.is_some() && !self.cluster.look(|state| state.rules().keeps_tickets) {
+        if self.context.ticket.is_some() && !self.cluster.look(|state| state.rules().keeps_tickets)
+        {
             return Err(AdminError::field(
                 "ticket",
                 "a ticket cannot be stored until the upgrade is finished; repeat the change without it",

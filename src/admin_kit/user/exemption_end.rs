@@ -74,7 +74,8 @@ pub fn parse_end(
         return Ok(None);
     }
     let end = DateMeaning::LastDay.parse(state, text, old);
-    end.map(Some).map_err(|error| AdminError::field(field, format!("{error}, or \"{NO_END_DATE}\"")))
+    end.map(Some)
+        .map_err(|error| AdminError::field(field, format!("{error}, or \"{NO_END_DATE}\"")))
 }
 
 /// The inverse of [`parse_end`].

@@ -56,7 +56,8 @@ pub(crate) fn end_date(schema: &mut Schema) {
 
 /// The same, or a time, or a duration.
 pub(crate) fn end(schema: &mut Schema) {
-    let pattern = "^([0-9]{4}-[0-9]{2}-[0-9]{2}|never|[0-9-]{10}T[0-9:.Z+-]+|[0-9]+ ?[a-z][0-9a-z ]*)$";
+    let pattern =
+        "^([0-9]{4}-[0-9]{2}-[0-9]{2}|never|[0-9-]{10}T[0-9:.Z+-]+|[0-9]+ ?[a-z][0-9a-z ]*)$";
     schema.insert("pattern".to_owned(), json!(pattern));
 }
 

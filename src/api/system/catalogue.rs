@@ -209,7 +209,8 @@ impl SecretSender {
     pub fn warning(previous: &[Self], unconfirmed: &[Self]) -> Option<String> {
         let mut sentences = Vec::new();
         if !previous.is_empty() {
-            sentences.push(format!("The previous secret is still used by {}.", Self::listed(previous)));
+            sentences
+                .push(format!("The previous secret is still used by {}.", Self::listed(previous)));
         }
         if !unconfirmed.is_empty() {
             let quiet = Self::listed(unconfirmed);

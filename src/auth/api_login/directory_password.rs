@@ -91,8 +91,7 @@ impl ApiSignIns<'_> {
         }
         let Account { directory, entry, name } = self.directory_of(request, old)?;
         let change = PasswordReplacement { name: &name, entry, old: &old.password, new };
-        let changing =
-            self.directories.change_password(old.directory, &directory, &change);
+        let changing = self.directories.change_password(old.directory, &directory, &change);
         let changed = changing.await.map_err(|error| self.observations.directory_failed(error))?;
         // An earlier try may have changed it, and have lost the answer.
         let was_changed = changed == Err(NewPasswordError::CurrentWrong)

@@ -41,8 +41,8 @@ use crate::api_login::status::status_of;
 pub use crate::api_login::status::{LoginStatus, OpenLogin, UserAction};
 use crate::limit::write_rate::WriteLimits;
 use crate::{
-    BrowserProofs, Credential, Decider, DirectoryAccess, Error, Factors, Limits, Logins, Observations,
-    PasskeyAnswer, Prompts, Replies, Request, Tickets,
+    BrowserProofs, Credential, Decider, DirectoryAccess, Error, Factors, Limits, Logins,
+    Observations, PasskeyAnswer, Prompts, Replies, Request, Tickets,
 };
 
 /// A login that a program asks for, or an event.

@@ -52,7 +52,8 @@ impl NodeReport {
     /// The directories whose users cannot sign in at the node.
     fn unserved(&self) -> BTreeSet<DirectoryId> {
         let is_unserved = |it: &&DirectoryHealth| {
-            it.condition == Condition::Rejected || (it.condition.needs_help() && it.helper.is_none())
+            it.condition == Condition::Rejected
+                || (it.condition.needs_help() && it.helper.is_none())
         };
         self.directories.iter().filter(is_unserved).map(|it| it.directory).collect()
     }
@@ -222,7 +223,9 @@ impl Tracker {
     pub(super) async fn next_helper(&self, asked: &[NodeId]) -> Option<NodeId> {
         let mut changes = self.record.subscribe();
         let is_known = |record: &Record| {
-            record.has_asked_peers || !record.is_monitored || record.helper(self.id, asked).is_some()
+            record.has_asked_peers
+                || !record.is_monitored
+                || record.helper(self.id, asked).is_some()
         };
         let record = changes.wait_for(is_known).await.ok()?;
         record.helper(self.id, asked)

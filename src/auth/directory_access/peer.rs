@@ -32,7 +32,12 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 enum Request<O> {
     Report(DirectoryId),
     /// `id` is random, and tells a copy from a new request.
-    Perform { id: [u8; 16], directory: DirectoryId, revision: u64, operation: O },
+    Perform {
+        id: [u8; 16],
+        directory: DirectoryId,
+        revision: u64,
+        operation: O,
+    },
     /// Looks up a name that no user has, and adds the user.
     FetchUser(SmolStr),
 }
@@ -52,9 +57,10 @@ impl Operation {
     fn has_password(&self) -> bool {
         match self {
             Self::Check(_) | Self::ChangePassword(_) => true,
-            Self::Names(_) | Self::EntryIds(_) | Self::NameOwner { .. } | Self::AccountStatus(_) => {
-                false
-            }
+            Self::Names(_)
+            | Self::EntryIds(_)
+            | Self::NameOwner { .. }
+            | Self::AccountStatus(_) => false,
         }
     }
 }
@@ -141,7 +147,9 @@ impl DirectoryAccess {
         work: Duration,
     ) -> Result<T, Failure> {
         if !self.peers().contains(&node) {
-            return Err(Failure::declined(format!("node {node} cannot be asked about directories")));
+            return Err(Failure::declined(format!(
+                "node {node} cannot be asked about directories"
+            )));
         }
         let request = codec::encode(request).map_err(|error| Failure::declined(chain(&error)))?;
         let request = Zeroizing::new(request);
@@ -247,7 +255,10 @@ fn refusal(failure: Failure) -> Vec<u8> {
 /// Empty if the answer cannot be encoded. The other node then takes the request for lost.
 fn encode<T: Serialize>(answer: &Result<T, Failure>) -> Vec<u8> {
     codec::encode(answer).unwrap_or_else(|error| {
-        tracing::error!(error = chain(&error), "cannot encode a directory's answer for another node");
+        tracing::error!(
+            error = chain(&error),
+            "cannot encode a directory's answer for another node"
+        );
         Vec::new()
     })
 }

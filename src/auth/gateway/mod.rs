@@ -6,6 +6,7 @@ mod accounting;
 pub(crate) mod clients;
 mod coverage;
 mod drill;
+mod feed;
 mod participation;
 
 use std::sync::Arc;
@@ -20,6 +21,7 @@ use watchword_core::state::State;
 pub use self::accounting::{AccountingQueue, QueueFull, ReceivedReport};
 pub use self::coverage::LatestRequests;
 pub use self::drill::DrillWatch;
+pub use self::feed::{AccountingFeed, AccountingRecord, AccountingUsage, FeedBatch};
 pub use self::participation::FirstRequest;
 
 /// This node's view of its gateways.
@@ -30,6 +32,8 @@ pub struct GatewayMonitor {
     pub drill: DrillWatch,
     /// Accounting reports that the log does not have yet.
     pub accounting: AccountingQueue,
+    /// Accounting records that the syslog server does not have yet.
+    pub feed: AccountingFeed,
 }
 
 impl GatewayMonitor {
@@ -38,6 +42,7 @@ impl GatewayMonitor {
             requests: LatestRequests::new(cluster.clone()),
             drill: DrillWatch::new(cluster.clone()),
             accounting: AccountingQueue::new(cluster.clone()),
+            feed: AccountingFeed::new(cluster.clone()),
         }
     }
 

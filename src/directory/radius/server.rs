@@ -128,9 +128,10 @@ impl ServerError {
             Self::Disbelieved(_) => Some(Condition::Misconfigured),
             Self::Certificate { .. } | Self::Name(_) => Some(Condition::CertificateError),
             Self::Silent(_) | Self::Unanswered(_) | Self::Overloaded(_) => Some(Condition::Busy),
-            Self::Build { .. } | Self::Unreadable { .. } | Self::Packet { .. } | Self::Random(_) => {
-                None
-            }
+            Self::Build { .. }
+            | Self::Unreadable { .. }
+            | Self::Packet { .. }
+            | Self::Random(_) => None,
         }
     }
 }

@@ -73,7 +73,8 @@ fn framed_ipv6(packet: &Packet<'_>) -> Option<String> {
         return Some(address.to_string());
     }
     // A reserved byte, the length in bits, and only as many bytes as that needs (RFC 3162 section 2.3).
-    let [_, length @ 0..=128, prefix @ ..] = packet.first(AttributeType::FRAMED_IPV6_PREFIX)? else {
+    let [_, length @ 0..=128, prefix @ ..] = packet.first(AttributeType::FRAMED_IPV6_PREFIX)?
+    else {
         return None;
     };
     let mut octets = [0; 16];

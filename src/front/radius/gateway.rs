@@ -6,7 +6,8 @@ use watchword_auth::{FirstRequest, ReceivedReport, SecretAge};
 use watchword_base::clock;
 use watchword_base::output::escaped;
 use watchword_core::gateway::{
-    AccountingEvent, GatewayIdentity, RadiusGateway, SessionAttribute, SessionDescription, SignInKey,
+    AccountingEvent, GatewayIdentity, RadiusGateway, SessionAttribute, SessionDescription,
+    SignInKey,
 };
 use watchword_core::gateway::{GatewayReport, ShownSecret};
 use watchword_core::id::RequestId;

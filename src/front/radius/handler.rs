@@ -502,7 +502,8 @@ impl RadiusHandler {
         }
         let code = match service {
             Service::Authentication
-                if !self.logins.decider.serves() || self.logins.directories.steps_back().is_some() =>
+                if !self.logins.decider.serves()
+                    || self.logins.directories.steps_back().is_some() =>
             {
                 return Err(DropCause::NotReady);
             }

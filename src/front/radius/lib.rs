@@ -10,6 +10,7 @@
 //! rejects a request that no node could decide (`reject_cause`).
 
 mod accept_attributes;
+mod accounting_record;
 pub mod authenticity;
 pub mod client;
 mod config;

@@ -265,7 +265,10 @@ mod tests {
             .expect("written");
         fs::create_dir(dir.path().join("var")).expect("made");
         lchown(dir.path().join("var"), Some(USER), Some(USER)).expect("given");
-        Some((dir, NodeArgs { config, acting_as: None, request: None, ticket: None, last_state: false }))
+        Some((
+            dir,
+            NodeArgs { config, acting_as: None, request: None, ticket: None, last_state: false },
+        ))
     }
 
     fn owners<const N: usize>(dir: &Path, names: [&str; N]) -> [u32; N] {

@@ -29,7 +29,11 @@ fn user_who_was_blocked_during_the_cut_is_disconnected_after_it() {
 fn gateway_that_was_blocked_before_the_cut_gets_no_offline_sign_in() {
     flow_with_deputy(async |branch| {
         let address = branch.branch_vpn.address().to_owned();
-        branch.head.perform(api::BlockGateway { application: "vpn".to_owned(), address }).await.done();
+        branch
+            .head
+            .perform(api::BlockGateway { application: "vpn".to_owned(), address })
+            .await
+            .done();
         branch.head.settle().await;
         branch.cut().await;
         assert_eq!(branch.at_branch(branch.odd().await).await, None);

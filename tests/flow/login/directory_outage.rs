@@ -295,7 +295,10 @@ fn radius_directory_sends_its_attributes_and_challenges_through_another_node() {
         assert_eq!(vpn.login("jo", "horse").await, Accepted);
         // On an open connection, the password is lost with the packets. The gateway repeats its request.
         at.hold_here(CORP);
-        assert_eq!(vpn.ask_again(&vpn.sealed(&Question::login("jo", "horse"))).await.code, Accepted);
+        assert_eq!(
+            vpn.ask_again(&vpn.sealed(&Question::login("jo", "horse"))).await.code,
+            Accepted
+        );
     });
 }
 

@@ -63,7 +63,8 @@ impl Way {
 
     /// The change of the policy that opens it. `None`: it is no part of a policy.
     fn policy(self, end: &str) -> Option<Value> {
-        let expiry = |of: &str, name: Option<&str>| json!([{ "exemption": of, "name": name, "until": end }]);
+        let expiry =
+            |of: &str, name: Option<&str>| json!([{ "exemption": of, "name": name, "until": end }]);
         Some(match self {
             Self::PasswordOnly => {
                 json!({ "second_factor": "none", "expiries": expiry("password_only", None) })

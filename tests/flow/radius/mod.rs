@@ -13,4 +13,6 @@ mod reply;
 mod retry;
 mod secret;
 mod state;
+mod subnet;
+mod syslog;
 mod user_address;

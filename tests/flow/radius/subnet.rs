@@ -52,7 +52,8 @@ async fn list(at: &Scene, query: api::GatewayQuery) -> Vec<api::GatewayView> {
 /// Each gateway as its name and its secret.
 async fn secrets(at: &Scene) -> Vec<String> {
     let all = list(at, api::GatewayQuery::default()).await.into_iter();
-    all.map(|it| format!("{} {}", it.name.unwrap_or_default(), it.secret.expect("a secret"))).collect()
+    all.map(|it| format!("{} {}", it.name.unwrap_or_default(), it.secret.expect("a secret")))
+        .collect()
 }
 
 fn block(application: &str, address: &str) -> api::BlockGateway {
@@ -82,7 +83,8 @@ fn list_and_revocation_name_the_gateways_without_the_new_secret_after_a_restart(
         at.wait(REPORTING).await;
         at.restart().await;
         assert_eq!(secrets(&at).await, ["moved current", "<b>lagging previous", "quiet unknown"]);
-        let previous = api::GatewayQuery { secret: Some(GatewaySecret::Previous), ..Default::default() };
+        let previous =
+            api::GatewayQuery { secret: Some(GatewaySecret::Previous), ..Default::default() };
         let searched = api::GatewayQuery { search: text("LAGG"), ..Default::default() };
         for query in [previous, searched] {
             let found: Vec<_> = list(&at, query).await.into_iter().map(|it| it.address).collect();
@@ -103,7 +105,8 @@ fn list_and_revocation_name_the_gateways_without_the_new_secret_after_a_restart(
         assert_says(&tab, &warning);
         assert!(tab.page.all("b").iter().all(|it| !it.text().starts_with("lagging")));
 
-        let revoked = edit(&at, api::RadiusChange { revoke_old_secret: true, ..Default::default() });
+        let revoked =
+            edit(&at, api::RadiusChange { revoke_old_secret: true, ..Default::default() });
         assert!(revoked.await.warnings().concat().contains(&warning));
         assert_eq!(secrets(&at).await, ["moved current", "<b>lagging invalid", "quiet invalid"]);
     });
@@ -150,7 +153,9 @@ fn blocked_gateway_gets_no_answer_at_any_node_until_it_is_unblocked() {
         }
         at.perform(unblock("switches", stolen.address())).await.done();
         assert!(is_answered(&stolen).await);
-        assert!(at.perform(unblock("switches", stolen.address())).await.refused().contains("not found"));
+        assert!(
+            at.perform(unblock("switches", stolen.address())).await.refused().contains("not found")
+        );
     });
 }
 

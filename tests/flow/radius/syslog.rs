@@ -69,7 +69,8 @@ fn a_session_reaches_syslog_once_and_only_with_the_secret() {
             (Type::FRAMED_IPV6_PREFIX, &[0, 32, 0x20, 0x01, 0x0d, 0xb8]),
         ];
         let stop = request(&vpn, STOP, &[&session[..], &totals[..]].concat());
-        for sent in [&request(&vpn, START, &session), &request(&vpn, INTERIM, &session), &stop, &stop]
+        for sent in
+            [&request(&vpn, START, &session), &request(&vpn, INTERIM, &session), &stop, &stop]
         {
             assert!(is_answered(&vpn, sent).await);
         }
@@ -101,7 +102,14 @@ fn any_bytes_in_a_packet_stay_text_in_one_message() {
         at.set("syslog.accounting", "1").await;
         start(&at, BackgroundTask::Syslog).await;
         let vpn = at.client("vpn").await;
-        let parts = ["\n<86>1 - - - - accounting - {}", "\"},\"x\":{", "\\", "\0\x1b", "\u{202e}\u{85}", "ü"];
+        let parts = [
+            "\n<86>1 - - - - accounting - {}",
+            "\"},\"x\":{",
+            "\\",
+            "\0\x1b",
+            "\u{202e}\u{85}",
+            "ü",
+        ];
         let mut random = fastrand::Rng::with_seed(48);
         let mut names = Vec::new();
         for _ in 0..40 {
@@ -126,7 +134,8 @@ fn any_bytes_in_a_packet_stay_text_in_one_message() {
         let received = contents(syslog.messages("accounting"));
         let received: Vec<_> = received.iter().filter_map(|it| it["username"].as_str()).collect();
         assert_eq!(received, names);
-        let is_unsafe = |letter: char| letter != '\n' && (letter.is_control() || letter == '\u{202e}');
+        let is_unsafe =
+            |letter: char| letter != '\n' && (letter.is_control() || letter == '\u{202e}');
         assert!(!syslog.text().contains(is_unsafe));
     });
 }

@@ -28,10 +28,10 @@ commands! {
     widening {
         AddClient AddDevice AddKey AddUser AssignDevice ChangeUser EditClient ExemptUser
         GrantBypass GrantGroupRoles GrantRoles ImportDevice LinkGroup PutScimGroup RestoreUser
-        Revert SyncPeople TakeOverKey UnblockUser
+        Revert SyncPeople TakeOverKey UnblockGateway UnblockUser
     }
     others {
-        FinishReview NameReviewer
+        BlockGateway FinishReview NameReviewer ReportGateways
         NoteExposure Reinstate // No history has a restore. `core/tests/state/rewind.rs` checks these.
         ActivateApp AddDirectory AddFirstOwner AddGroup AddNote AddOwnerLink AddProvider AddSource
         AddTotals AdmitNode AdvanceDevice AdvanceMeasuredTime AdvanceOrder AnswerChallenge
@@ -47,7 +47,7 @@ commands! {
         LoseDevice NoteAccounting NoteActivity NoteAlerts NoteBackup NoteCoverage NoteDownload
         NoteDrillRequests NoteFingerprints NoteForwarded NoteGateways NoteInvited NoteKeyOwners
         NoteMailTest NoteNotified NotePasskeySynced NoteProgress NoteReportMailed NoteTest NoteUse
-        NoteRecoveryKeyShown
+        NoteExport NoteRecoveryKeyShown
         NoteVerification OpenPortalSession OpenRequest OpenSession PutCampaign PutCertificate
         PutDictionary PutPolicy PutRecording PutRole ReclaimLeases RecordIncidents RecordIncomplete
         Recover RedeemLogin RefreshTokens RememberBrowser RemindCampaign RemoveApp RemoveCampaign

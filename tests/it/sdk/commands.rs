@@ -125,7 +125,7 @@ user alias use new new
 user pass new --reason lost
 user pass new --revoke
 user reset-guesses new --reason changed
-user data new
+user data new => confirmations
 role set readers users.see
 role list
 admin add new --role readers
@@ -295,6 +295,8 @@ gateway disconnects
 gateway approve none => no disconnects await approval
 gateway dismiss none => no disconnects await approval
 gateway forget none 192.0.2.10 => not found
+gateway block none 192.0.2.10 => not found
+gateway unblock none 192.0.2.10 => not found
 drill list
 drill show => no drill
 drill start --site Lisbon => Lisbon
@@ -370,13 +372,13 @@ fn released() -> BTreeSet<String> {
 
 /// Whether a command shows records. It must print the same everywhere.
 fn only_reads(words: &[&str]) -> bool {
-    const VERBS: [&str; 7] = ["list", "show", "get", "find", "history", "data", "stock"];
+    const VERBS: [&str; 6] = ["list", "show", "get", "find", "history", "stock"];
     matches!(words, ["audit" | "sign-ins" | "upgrade"])
         || (words[0] != "alert" && words.iter().any(|word| VERBS.contains(word)))
 }
 
 /// The commands in `REMOTE` that no release has yet.
-const UNRELEASED: [&str; 3] = ["backup-schedule add-mirror", "outbox", "recovery-key"];
+const UNRELEASED: [&str; 5] = ["gateway block", "gateway unblock", "backup-schedule add-mirror", "outbox", "recovery-key"];
 
 #[test]
 fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {

@@ -95,7 +95,12 @@ impl State {
         self.exceptions_of(id, client, now)
             .into_iter()
             .filter(|(exception, _)| turns_mfa_off(exception))
-            .map(|(exception, until)| Rule { state: self, policy: &client.policy, exception, until })
+            .map(|(exception, until)| Rule {
+                state: self,
+                policy: &client.policy,
+                exception,
+                until,
+            })
             .collect()
     }
 

@@ -192,7 +192,9 @@ fn a_journal_brings_nothing_back_about_a_person_who_was_erased() {
     let (mut fork, step) = (alone(&cluster), odd(&cluster));
     let login = LoginClaim {
         remote: "203.0.113.77".into(),
-        gateway: Some(GatewayIdentity::claiming([10, 0, 0, 1].into(), "home-of-alice", None).into()),
+        gateway: Some(
+            GatewayIdentity::claiming([10, 0, 0, 1].into(), "home-of-alice", None).into(),
+        ),
         ..claim(&fork, passcode(2, step))
     };
     assert_eq!(outcome(&mut fork, login), ACCEPTED);

@@ -109,7 +109,8 @@ fn secrets_of_ten_thousand_gateways_outlast_restarts_and_silence() {
     replica.now += 60 * DAY_MS;
     restart(&mut replica);
     assert_eq!(counts(&replica), [8_940, 60, 1_000, 0]);
-    let needs = |n: &u32| replica.state.may_need_previous_secret(gateway(*n), Timestamp(replica.now));
+    let needs =
+        |n: &u32| replica.state.may_need_previous_secret(gateway(*n), Timestamp(replica.now));
     assert_eq!((0..10_000).filter(needs).count(), 1_060);
     replica.now += 30 * DAY_MS;
     assert_eq!(counts(&replica), [8_940, 0, 0, 1_060]);

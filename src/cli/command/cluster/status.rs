@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use clap::Args;
 use watchword_api::{
-    AlertCode, CertificateView, DirectoryHealthView, DirectoryState, LdapListenerView, LeasesView, ShowRecoveryPoint, ShowStatus,
-    SiteAdviceKind, SiteView, StatusView, SurvivalView, listed,
+    AlertCode, CertificateView, DirectoryHealthView, DirectoryState, LdapListenerView, LeasesView,
+    ShowRecoveryPoint, ShowStatus, SiteAdviceKind, SiteView, StatusView, SurvivalView, listed,
 };
 use watchword_base::clock::{in_words, rfc3339};
 use watchword_core::time::Timestamp;
@@ -63,7 +63,10 @@ pub fn run(args: &StatusArgs) -> Done {
             ("sites", status.survival.as_ref().map_or("not available yet".to_owned(), sites)),
             ("restore review", status.restore_review.clone().unwrap_or_default()),
             ("gateways", gateways(status)),
-            ("directories", status.directories.iter().map(directory).collect::<Vec<_>>().join("\n")),
+            (
+                "directories",
+                status.directories.iter().map(directory).collect::<Vec<_>>().join("\n"),
+            ),
             ("offline mode", alone(&status.alone)),
             (
                 "log",
@@ -295,5 +298,9 @@ fn directory(health: &DirectoryHealthView) -> String {
     let since = rfc3339(Timestamp(health.since_ms));
     let helper = health.via_node.map(|node| format!(", asked through node {node}"));
     let reason = health.reason.as_ref().map(|reason| format!(" ({reason})"));
-    format!("{name}: {state} since {since}{}{}", helper.unwrap_or_default(), reason.unwrap_or_default())
+    format!(
+        "{name}: {state} since {since}{}{}",
+        helper.unwrap_or_default(),
+        reason.unwrap_or_default()
+    )
 }

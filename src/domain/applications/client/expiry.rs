@@ -82,7 +82,8 @@ pub fn forbid_durations(change: &PolicyChange) -> Result<()> {
     let mut ends = expiries
         .chain(grace.iter().map(|end| ("exempt", end)))
         .chain(change.old_server_until.iter().map(|end| ("old_server_until", end)));
-    let Some((field, end)) = ends.find(|(_, end)| matches!(End::parse(end), Ok(End::After(_)))) else {
+    let Some((field, end)) = ends.find(|(_, end)| matches!(End::parse(end), Ok(End::After(_))))
+    else {
         return Ok(());
     };
     let reason = format!(

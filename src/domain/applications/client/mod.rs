@@ -52,7 +52,7 @@ use self::dictionary::names;
 use self::ineffective::check_effective;
 use self::ldap::edited_lookup_accounts;
 use self::protocol::{changed_protocol, new_protocol};
-use self::requests::secret_use::{secret_to_keep, watch_secrets};
+use self::requests::secret_use::{revocation_warning, secret_to_keep, watch_secrets};
 use self::shared_address::{check_shared_address, secret_advice};
 use self::signing_key::provide_signing_key;
 use self::web::oidc::draw_oidc_secret;
@@ -210,6 +210,9 @@ impl Handler<api::EditApplication> for Applications {
             disconnect::warning(&before, &caller.cluster.state(), id)
                 .filter(|_| caller.draft.is_none()),
         );
+        if caller.draft.is_none() {
+            warnings.extend(revocation_warning(&before, &caller.cluster.state(), id));
+        }
         for advice in warnings {
             shown.record.warn(advice);
         }

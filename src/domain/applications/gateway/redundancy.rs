@@ -41,7 +41,8 @@ impl Handler<api::ListGateways> for Gateways {
     async fn handle(&self, caller: &Caller, op: api::ListGateways) -> Result<GatewaysView> {
         let state = caller.state_for(api::ListGateways::NEEDS).await?;
         let application = op.query.application.as_deref();
-        let only = application.map(|name| find_client(&state, name).map(|(id, _)| id)).transpose()?;
+        let only =
+            application.map(|name| find_client(&state, name).map(|(id, _)| id)).transpose()?;
         // The log is exact to a day. The nodes know better, as long as they run.
         let asked = state
             .nodes()

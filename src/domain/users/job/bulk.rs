@@ -233,7 +233,10 @@ impl Recipe {
             BulkAction::Unlink => UserStep::Act(Action::Unlink),
             BulkAction::Delete => UserStep::Act(Action::Delete),
             BulkAction::SetEndDate => {
-                return Ok(Self::EndDate(end_date_text(state, end(state, options, parse_end_date)?)));
+                return Ok(Self::EndDate(end_date_text(
+                    state,
+                    end(state, options, parse_end_date)?,
+                )));
             }
             BulkAction::RemoveMethods => {
                 return Ok(Self::Remove(removal(options)?, Activity::of(state)));
@@ -255,8 +258,9 @@ impl Recipe {
             Self::Same(UserStep::Act(Action::Exempt { client, reason, until })) => {
                 details.application = name(*client);
                 details.reason = Some(reason.clone());
-                details.until =
-                    Some(until.map_or_else(|| api::NO_END_DATE.to_owned(), |it| end_text(state, it)));
+                details.until = Some(
+                    until.map_or_else(|| api::NO_END_DATE.to_owned(), |it| end_text(state, it)),
+                );
             }
             Self::Same(UserStep::Act(Action::Unexempt { client, .. })) => {
                 details.application = name(*client);

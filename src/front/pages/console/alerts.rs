@@ -130,6 +130,9 @@ fn destination(alert: &AlertView) -> Destination {
         Certificate if alert.code == Some(api::AlertCode::ApiKeyHeld) => {
             to("View applications", "applications", api::ListKeys::NEEDS)
         }
+        Certificate if alert.code == Some(api::AlertCode::PreviousSecretExpiring) => {
+            to("View gateways", crate::console::gateway::PAGE, api::ListGateways::NEEDS)
+        }
         Certificate => to("View certificates", "certificate", api::ShowCertificate::NEEDS),
         Alone | Deputy | Codes => Destination::offline_mode(),
         Objection => Destination::objected_sign_ins(),

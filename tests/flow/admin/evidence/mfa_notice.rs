@@ -10,7 +10,9 @@ use super::session;
 use crate::harness::{Outcome as _, Scene, flow, flow_at_level, minutes, text, texts};
 
 fn notices(at: &Scene) -> usize {
-    at.look(|state| state.audit_notices().filter(|(_, it)| it.topic == AuditTopic::MfaDisabled).count())
+    at.look(|state| {
+        state.audit_notices().filter(|(_, it)| it.topic == AuditTopic::MfaDisabled).count()
+    })
 }
 
 async fn is_announced(at: &Scene, change: impl Future) -> bool {
@@ -51,7 +53,10 @@ fn policy_edit_is_judged_by_its_effect() {
         (json!({ "allowed_groups": ["guests"] }), false),
         (json!({ "allowed_groups": ["guests", "sales"] }), true),
         (json!({ "allow_all_users": true }), true),
-        (json!({ "second_factor": "any", "second_factor_of": ["admins: any", "guests: none"] }), false),
+        (
+            json!({ "second_factor": "any", "second_factor_of": ["admins: any", "guests: none"] }),
+            false,
+        ),
         // An administrator who is a guest, too.
         (overrides(&["guests: none", "admins: any"]), true),
         (overrides(&["admins: any", "guests: none"]), false),

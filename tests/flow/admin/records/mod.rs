@@ -3,8 +3,11 @@
 mod audit;
 mod audit_text;
 mod context;
+mod exports;
+mod gateways;
 mod reports;
 mod sign_ins;
+mod ticket;
 
 use crate::harness::{Html, Scene, Tab};
 

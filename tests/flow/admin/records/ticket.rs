@@ -7,7 +7,8 @@ use watchword_core::format::FEATURE_LEVEL;
 use super::{ann_as, listed};
 use crate::admin::evidence::session;
 use crate::harness::{
-    Loaded, Outcome as _, Scene, assert_says, flow, flow_at_level, flow_of_three, minutes, press, text,
+    Loaded, Outcome as _, Scene, assert_says, flow, flow_at_level, flow_of_three, minutes, press,
+    text,
 };
 
 const BLOCK: &str = r#"POST /users/jo/block {"reason": "lost phone"}"#;
@@ -48,7 +49,8 @@ fn ticket_is_stored_beside_the_reason_and_with_each_change_of_a_file() {
         assert!(block.summary().contains("lost phone"), "{}", block.summary());
         assert_eq!(found(&at, "4711 ZOË").await, ["user.block jo"]);
 
-        let file = json!({ "configuration": { "groups": { "sales": {} }, "policies": { "remote": {} } } });
+        let file =
+            json!({ "configuration": { "groups": { "sales": {} }, "policies": { "remote": {} } } });
         change(&at, &olga, &format!("POST /configuration {file}"), "CHG-1").await;
         let records = search(&at, "chg-1").await;
         assert_eq!(Vec::from_iter(records.iter().map(|it| &*it.about)), ["sales", "remote"]);
@@ -147,7 +149,8 @@ fn console_form_takes_a_ticket_that_stays_text_in_the_log_and_its_export() {
         assert!(tab.page.all("b").iter().all(|it| it.text() != "INC-7"));
         assert_eq!(listed(&mut tab, "/audit?ticket=inc-8").await, [""; 0]);
 
-        let file = tab.ask(&tab.to("/audit/export?ticket=inc-7", None)).await.text.replace('\0', "");
+        let file =
+            tab.ask(&tab.to("/audit/export?ticket=inc-7", None)).await.text.replace('\0', "");
         assert!(file.contains(&format!("ticket: {MARKUP}")), "{file}");
     });
 }

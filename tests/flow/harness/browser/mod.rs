@@ -79,7 +79,8 @@ impl Scene {
             .uri(format!("{SDK_PATH}{path}"))
             .header(AUTHORIZATION, format!("Bearer {secret}"))
             .header(CONTENT_TYPE, "application/json");
-        let request = headers.iter().fold(request, |all, (name, value)| all.header(name, value.as_bytes()));
+        let request =
+            headers.iter().fold(request, |all, (name, value)| all.header(name, value.as_bytes()));
         let request = request.body(Body::from(body)).expect("a request");
         let from = Sender::At(Ipv4Addr::new(192, 0, 2, 80).into());
         let routers = self.routers();

@@ -205,7 +205,8 @@ impl LdapDirectory {
 
 fn result(code: u8, text: &str) -> Vec<u8> {
     let matched = element(tag::OCTET_STRING, b"");
-    [element(tag::ENUMERATED, &[code]), matched, element(tag::OCTET_STRING, text.as_bytes())].concat()
+    [element(tag::ENUMERATED, &[code]), matched, element(tag::OCTET_STRING, text.as_bytes())]
+        .concat()
 }
 
 /// TLS with a certificate that no node knows.

@@ -6,8 +6,8 @@ use clap::Args;
 use watchword_api::{
     AddFromCatalogue, CatalogueEntry, CatalogueSpec, ClientProtocol, ClientSetup, ClientType,
     ClientWithSecret, EntraClientChange, LatestRequests, ListCatalogue, OidcClientChange,
-    RenewSecret, RevokePreviousSecret, RevokeSecret, SamlClientChange, SecretSender, ShowLatestRequests, listed,
-    quoted,
+    RenewSecret, RevokePreviousSecret, RevokeSecret, SamlClientChange, SecretSender,
+    ShowLatestRequests, listed, quoted,
 };
 
 use super::policy::PolicyArgs;
@@ -203,7 +203,9 @@ fn revoke_previous(node: &Connection, name: &str, yes: &YesArgs) -> Done {
         Ok(latest) => {
             if let Some(warning) = latest.previous_secret_warning() {
                 warn([&warning]);
-                yes.confirm(|| Ok(format!("Revoke the previous secret of {name}, and cut them off?")))?;
+                yes.confirm(|| {
+                    Ok(format!("Revoke the previous secret of {name}, and cut them off?"))
+                })?;
             }
         }
         // A role may be allowed to revoke a leaked secret without seeing who uses it.

@@ -86,9 +86,9 @@ impl RulesArgs {
 }
 
 fn parse_expiry(text: &str) -> Result<ExemptionExpiry, &'static str> {
-    let (what, until) = text
-        .rsplit_once('=')
-        .ok_or("use the format EXEMPTION=DATE, such as password-only=2027-03-31 or password-only=2h")?;
+    let (what, until) = text.rsplit_once('=').ok_or(
+        "use the format EXEMPTION=DATE, such as password-only=2027-03-31 or password-only=2h",
+    )?;
     let (word, name) = what.split_once(':').map_or((what, None), |(word, name)| (word, Some(name)));
     let exemption = match word {
         "password-only" => ExpiringExemption::PasswordOnly,

@@ -71,7 +71,11 @@ fn may_use_current(state: &State, client: ClientId) -> bool {
 
 /// The senders that have not switched to the current secret of `client`. The state decides. The `sightings`
 /// fill in where it knows nothing: for OpenID Connect, during an upgrade, and for the last few seconds.
-pub(super) fn lagging(state: &State, client: ClientId, sightings: &[(NodeId, Sighting)]) -> Lagging {
+pub(super) fn lagging(
+    state: &State,
+    client: ClientId,
+    sightings: &[(NodeId, Sighting)],
+) -> Lagging {
     let now = clock::now();
     let mut lagging = Lagging::of(state, client, now);
     let is_undecided = |sender: &SecretSender| {
@@ -80,7 +84,9 @@ pub(super) fn lagging(state: &State, client: ClientId, sightings: &[(NodeId, Sig
         !state.gateways().blocks.has(gateway)
             && state.gateway_secret(gateway, now).is_none_or(|it| it == SecretStatus::Unknown)
     };
-    lagging.previous.extend(senders(sightings, SecretAge::Previous).into_iter().filter(is_undecided));
+    lagging
+        .previous
+        .extend(senders(sightings, SecretAge::Previous).into_iter().filter(is_undecided));
     let shown = sightings.iter().filter(|(_, one)| matches!(one.seen, Seen::Secret(_)));
     let shown: BTreeSet<_> = shown.map(|(_, one)| &one.from).collect();
     lagging.unconfirmed.retain(|sender| !shown.contains(&sender.from));

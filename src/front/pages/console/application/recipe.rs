@@ -132,7 +132,8 @@ pub(super) async fn revoke_previous_secret(
     let page = page_of(&name);
     let question = format!("Revoke the previous secret of {name}?");
     let latest = cx.call_if_allowed(ShowLatestRequests { name: name.clone() }).await?;
-    let mut effect = "Systems that still use it fail until they have the current secret.".to_owned();
+    let mut effect =
+        "Systems that still use it fail until they have the current secret.".to_owned();
     if let Some(warning) = latest.and_then(|latest| latest.previous_secret_warning()) {
         effect = format!("{warning} {effect}");
     }

@@ -65,7 +65,8 @@ pub(super) fn value_in_words(field: &str, value: &str) -> String {
 const CONTAINERS: [&str; 7] = ["fields", "gateway", "kind", "oath", "policy", "profile", "value"];
 
 /// Actions whose fields are no settings that somebody has changed, by how they begin.
-const NO_SETTINGS: [&str; 4] = ["device.export", "device.renew", "drill.", "user.restore"];
+const NO_SETTINGS: [&str; 5] =
+    ["device.export", "device.renew", "drill.", "export.", "user.restore"];
 
 /// Fields that the nodes keep for themselves, each with all fields below it.
 const HIDDEN: &[&str] = &[

@@ -38,7 +38,9 @@ pub(in crate::console) fn is_date(value: &str) -> bool {
 pub(super) fn options(value: &str) -> Vec<FieldOption> {
     let mut options = vec![FieldOption::from(("", "Use the date"))];
     if is_time(value) {
-        options.push((value, format!("Until {}", value.replace('T', " ").replace('Z', " UTC"))).into());
+        options.push(
+            (value, format!("Until {}", value.replace('T', " ").replace('Z', " UTC"))).into(),
+        );
     }
     options.extend(DURATIONS.map(FieldOption::from));
     options

@@ -216,7 +216,9 @@ impl Form {
         // The bar above a table only leads to the next step.
         if self.method == "post" && self.class != "bulk" {
             let ticket = Field::text(TICKET, "Ticket or justification");
-            fields.push(ticket.hint("Optional. Stored in the audit log.").value(self.ticket.as_str()));
+            fields.push(
+                ticket.hint("Optional. Stored in the audit log.").value(self.ticket.as_str()),
+            );
         }
         let refusal = self.refusal.get().filter(|_| self.is_sent);
         if let Some(refusal) = refusal {

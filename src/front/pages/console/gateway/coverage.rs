@@ -12,7 +12,9 @@ use watchword_sign_in::PageResult;
 
 use super::{PAGE, ROWS_MAX, block, drill, more_rows, page_of, risk_notice, tabs, verdict_cell};
 use crate::console::application;
-use crate::console::component::{Action, Card, Cell, Field, Form, Table, Text, Tone, View, counted, figure};
+use crate::console::component::{
+    Action, Card, Cell, Field, Form, Table, Text, Tone, View, counted, figure,
+};
 use crate::console::shared::request::ConsoleRequest;
 
 /// An application with more gateways gets one row for all of them.
@@ -90,9 +92,10 @@ fn application_card(cx: &ConsoleRequest, name: &str, mut listed: GatewaysView) -
         let reached = domains.iter().filter(|it| gateway.can_reach(it)).count();
         (!gateway.is_blocked, gateway.secret == Some(GatewaySecret::Current), reached)
     });
-    let rows = listed.gateways.iter().take(ROWS_MAX).map(|gateway| {
-        row(gateway, domains).into_iter().chain([actions(cx, gateway)]).collect()
-    });
+    let rows =
+        listed.gateways.iter().take(ROWS_MAX).map(|gateway| {
+            row(gateway, domains).into_iter().chain([actions(cx, gateway)]).collect()
+        });
     let secrets = GatewaySecret::ALL.map(|it| (it.as_str(), secret_label(it)));
     let filter = [
         Field::hidden("application", name),
@@ -132,8 +135,12 @@ fn actions(cx: &ConsoleRequest, gateway: &GatewayView) -> Cell {
 
 fn table(domains: &[FaultDomain], last: Option<&str>, rows: Vec<Vec<Cell>>) -> Table {
     let names = domains.iter().map(|domain| domain.name.as_str());
-    let columns: Vec<_> =
-        ["Gateway", "Shared secret"].into_iter().chain(names).chain(["Last drill"]).chain(last).collect();
+    let columns: Vec<_> = ["Gateway", "Shared secret"]
+        .into_iter()
+        .chain(names)
+        .chain(["Last drill"])
+        .chain(last)
+        .collect();
     Table::new(&columns, rows.into_iter().take(ROWS_MAX))
         .otherwise("No RADIUS requests in the last 30 days.")
 }
@@ -205,7 +212,9 @@ fn secret_summary(gateways: &[GatewayView]) -> Cell {
     let has = |secret| gateways.iter().any(|it| !it.is_blocked && it.secret == Some(secret));
     let cell = match [Invalid, Previous, Unknown, Current].into_iter().find(|&it| has(it)) {
         Some(Current) => secret_pill(Current, "All current"),
-        Some(secret) => secret_pill(secret, &format!("Some {}", secret_label(secret).to_lowercase())),
+        Some(secret) => {
+            secret_pill(secret, &format!("Some {}", secret_label(secret).to_lowercase()))
+        }
         None => Cell::text(""),
     };
     cell.note(if gateways.iter().any(|it| it.is_blocked) { "Some blocked" } else { "" })

@@ -8,8 +8,9 @@ pub(super) mod drill;
 
 use axum::routing::{get, post};
 use watchword_api::{
-    ApproveDisconnects, BlockGateway, DisconnectUser, DrillVerdict, ForgetGateway, GatewayResultView,
-    GatewayRisk, ListDisconnects, ListGateways, ShowDrill, StartDrill, StopDrill, UnblockGateway,
+    ApproveDisconnects, BlockGateway, DisconnectUser, DrillVerdict, ForgetGateway,
+    GatewayResultView, GatewayRisk, ListDisconnects, ListGateways, ShowDrill, StartDrill,
+    StopDrill, UnblockGateway,
 };
 
 use crate::console::component::{Cell, Tabs, Text, Tone, capital, sentence};

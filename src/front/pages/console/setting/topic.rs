@@ -137,6 +137,8 @@ pub(super) const ALERTS: Topic = Topic { name: "alerts", title: "Alerts and logs
         row("syslog.transport", "Transport", OneOf(&[("tls", "TLS (encrypted)"), ("tcp", "TCP (unencrypted)")]), ""),
         row("syslog.framing", "Message framing", OneOf(&[("counted", "Octet counting (RFC 5425)"), ("lines", "Newline-delimited")]), ""),
         row("syslog.fingerprint", "Server certificate fingerprint (SHA-256)", Text, "Required only if the nodes' operating system does not trust the certificate."),
+        row("syslog.accounting", "RADIUS accounting", Switch, "Also send the start, updates and end of each session, with the user's VPN address."),
+        row("syslog.alerts", "Alerts", Switch, "Also send each alert when it is raised and resolved."),
     ]),
     ("Retention", &[
         row("history.days", "Sign-in log retention", DAYS, "Only an owner can shorten a retention period. A shorter period takes effect after 7 days."),

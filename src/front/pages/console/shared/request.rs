@@ -16,6 +16,7 @@ use watchword_base::sender;
 use watchword_sign_in::{Page, PageError, PageResult, Site, Visitor, render_as};
 
 use crate::console::component::{Actions, Card, Form, FormRefusal, Prose, Text, View, sentence};
+use crate::console::component::{TICKET, end};
 use crate::console::manual::Chapter;
 use crate::console::own_account::BesidePortal;
 use crate::console::people::help_call;
@@ -23,7 +24,6 @@ use crate::console::shared::download;
 use crate::console::shared::form_data::FormData;
 use crate::console::shared::navigation::Navigation;
 use crate::console::shared::route::{GivesAccess, RequiredPermission, RoutePath, ShowsAlerts};
-use crate::console::component::{TICKET, end};
 use crate::console::shared::url::address;
 use crate::console::{CONSOLE_FORM_BYTES_MAX, cut_off, remedy, restore_review};
 

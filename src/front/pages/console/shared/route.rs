@@ -53,7 +53,8 @@ impl Route {
     }
 
     pub(in crate::console) fn add_to(self, router: Router<Site>) -> Router<Site> {
-        let extensions = (Extension(RequiredPermission(self.needs)), Extension(RoutePath(self.path)));
+        let extensions =
+            (Extension(RequiredPermission(self.needs)), Extension(RoutePath(self.path)));
         router.route(self.path, self.handler.layer(extensions))
     }
 }
