@@ -378,7 +378,8 @@ fn only_reads(words: &[&str]) -> bool {
 }
 
 /// The commands in `REMOTE` that no release has yet.
-const UNRELEASED: [&str; 5] = ["gateway block", "gateway unblock", "backup-schedule add-mirror", "outbox", "recovery-key"];
+const UNRELEASED: [&str; 5] =
+    ["gateway block", "gateway unblock", "backup-schedule add-mirror", "outbox", "recovery-key"];
 
 #[test]
 fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {

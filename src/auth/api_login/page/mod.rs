@@ -173,6 +173,8 @@ impl ApiSignIns<'_> {
             let setback = match status {
                 // Only a right password leads to this one.
                 LoginStatus::Refused { reason: reason @ Reason::NotInGroup, .. } => Some(reason),
+                // The report has revoked the ticket. Only a right password leads to a question.
+                LoginStatus::Refused { reason: reason @ Reason::FraudReported, .. } => Some(reason),
                 // This one says nothing about the user. A throttle would: it spares familiar users.
                 LoginStatus::Refused { reason: reason @ Reason::NetworkDenied, .. } => Some(reason),
                 LoginStatus::Refused { reason, .. } if knows_password => Some(reason),
