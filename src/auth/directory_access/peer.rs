@@ -22,9 +22,9 @@ use crate::{FetchUser, PeerRequest};
 
 /// More than a request or an answer can have.
 const MESSAGE_BYTES_MAX: usize = 1 << 20;
-/// How many of the directory's time-outs a helper may take: one for a search, and five for a password.
+/// How many of the directory's timeouts a helper may take: one for a search, and five for a password.
 const OPERATION_TIMEOUTS: u32 = 6;
-/// How long a node may take for its report, besides one time-out of the directory.
+/// How long a node may take for its report, besides one timeout of the directory.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A request to another node. The sender borrows its operation.
@@ -180,7 +180,7 @@ impl DirectoryAccess {
             }
             Ok(Request::FetchUser(typed)) => {
                 if let Some(fetch) = fetch {
-                    // A slow lookup goes on, so that the user's next try works.
+                    // A slow lookup continues, so that the user's next try works.
                     drop(tokio::spawn(fetch(typed)).await);
                 }
                 encode(&Ok(()))

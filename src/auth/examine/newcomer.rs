@@ -88,7 +88,7 @@ impl Verifier {
             let work = deadline - now;
             Box::pin(self.directories.fetch_user_at(helper, &request.username, work)).await;
         } else {
-            // A slow lookup goes on, so that the user's next try works.
+            // A slow lookup continues, so that the user's next try works.
             let fetching = tokio::spawn(fetch(request.username.clone()));
             let _ = timeout_at(deadline, fetching).await;
         }

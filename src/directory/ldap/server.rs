@@ -148,7 +148,7 @@ impl Server {
         tokio::time::timeout(self.timeout / 2, asked).await.unwrap_or(false)
     }
 
-    /// Whether the server answers on a new connection, with the time-outs of a sign-in.
+    /// Whether the server answers on a new connection, with the timeouts of a sign-in.
     pub(super) async fn diagnose(&self) -> Option<Diagnosis> {
         let ldap = match self.open().await {
             Ok(wire) => Channel::new(wire),

@@ -25,7 +25,7 @@ pub struct NoteExport {
 }
 
 impl NoteExport {
-    /// The user with whom the record is erased. A former or unknown name stands for whoever had it.
+    /// The user with whom the record is erased. A former or unknown name stands for the user who had it.
     fn user_id(&self, state: &State) -> Option<UserId> {
         let named = state.named(&self.user).map(|(id, _)| id);
         named.or_else(|| self.user.parse().ok()).or_else(|| typed_name::id_of(&self.user))

@@ -58,7 +58,7 @@ pub struct Impact {
     pub mismatch: Option<PasswordMismatch>,
 }
 
-/// Why a sign-in would fail although its outlook is open: the application goes on sending what it sends today.
+/// Why a sign-in would fail although its outlook is open: the application keeps sending what it sends today.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PasswordMismatch {
     /// It sends the password, and primary authentication is turned off.
