@@ -5,6 +5,7 @@ use std::sync::Arc;
 use watchword_core::client::Client;
 use watchword_core::directory::Directory;
 use watchword_core::id::{ClientId, DirectoryId, SourceId};
+use watchword_core::outage::OutagePlan;
 use watchword_core::state::State;
 use watchword_core::sync::SyncSource;
 use watchword_core::user::UserEntry;
@@ -47,6 +48,16 @@ pub fn find_directory<'a>(
     state
         .directory_by_name(name)
         .ok_or_else(|| AdminError::NotFound { what: "directory", name: name.to_owned() })
+}
+
+/// The outage plan of the directory `name`.
+pub fn find_outage_plan<'a>(state: &'a State, name: &str) -> Result<(DirectoryId, &'a OutagePlan)> {
+    let (id, _) = find_directory(state, name)?;
+    let plan = state.outage_plan(id);
+    Ok((
+        id,
+        plan.ok_or_else(|| AdminError::NotFound { what: "outage plan", name: name.to_owned() })?,
+    ))
 }
 
 pub fn find_client<'a>(state: &'a State, name: &str) -> Result<(ClientId, &'a Client)> {

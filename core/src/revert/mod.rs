@@ -162,6 +162,8 @@ pub enum RecordKey {
     Source(SourceId),
     /// A campaign.
     Campaign(CampaignId),
+    /// A directory's outage plan.
+    OutagePlan(DirectoryId),
 }
 
 /// A part of a user that a bulk action changes.

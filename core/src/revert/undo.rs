@@ -7,8 +7,8 @@ use super::slots::Slots;
 use super::{EXISTS, Edit, NextStep, RecordKey, SlotKind};
 use crate::command::{
     BlockUser, ChangeUser, Command, EndAccess, Refusal, RemoveCampaign, RemoveClient,
-    RemoveDirectory, RemoveGroup, RemovePolicy, RemoveProvider, RemoveRole, RemoveSource,
-    RestoreUser, RevokeDevice, RevokeToken, UserChange,
+    RemoveDirectory, RemoveGroup, RemoveOutagePlan, RemovePolicy, RemoveProvider, RemoveRole,
+    RemoveSource, RestoreUser, RevokeDevice, RevokeToken, UserChange,
 };
 use crate::state::State;
 
@@ -118,6 +118,7 @@ impl State {
             RecordKey::JoinToken(token) => undo.push(RevokeToken { token }),
             RecordKey::Provider(provider) => undo.push(RemoveProvider { provider }),
             RecordKey::Directory(directory) => undo.push(RemoveDirectory { directory }),
+            RecordKey::OutagePlan(directory) => undo.push(RemoveOutagePlan { directory }),
             RecordKey::Source(source) => undo.push(RemoveSource { source }),
             RecordKey::Setting(_) => {}
         }
@@ -143,6 +144,7 @@ impl State {
             | RecordKey::Key(_)
             | RecordKey::Provider(_)
             | RecordKey::Directory(_)
+            | RecordKey::OutagePlan(_)
             | RecordKey::Source(_) => undo.steps.push(NextStep::Recreate),
             RecordKey::JoinToken(_) | RecordKey::Setting(_) => {}
         }

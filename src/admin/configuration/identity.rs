@@ -209,6 +209,7 @@ impl Resolver<'_> {
                 return self.skip(section, name, "no node is at this site");
             }
             Section::Offline
+            | Section::OutagePlans
             | Section::Roles
             | Section::Directories
             | Section::Providers

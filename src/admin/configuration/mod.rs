@@ -39,8 +39,9 @@ impl Handler<api::ExportConfiguration> for Dispatcher {
         let records = Records { keys: &caller.keys, dictionary: &*names(&state)?, state };
         let (mut configuration, mut omitted) = (Configuration::new(), Vec::new());
         for section in Section::ALL {
-            // Applying that section needs a permission of its own, even if it is empty.
-            if section == Section::Offline && records.names(section).is_empty() {
+            // Applying these sections needs further permissions, even if they are empty.
+            let is_optional = matches!(section, Section::Offline | Section::OutagePlans);
+            if is_optional && records.names(section).is_empty() {
                 continue;
             }
             if !section.to_view().iter().all(|it| caller.is_permitted(&records.state, *it, None)) {

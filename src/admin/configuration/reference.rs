@@ -33,7 +33,7 @@ pub(super) fn rename_groups(
 ) {
     let lists: &[&str] = match section {
         Section::Groups | Section::Administrators => &["roles/*/groups/*"],
-        Section::Keys | Section::Offline => &["groups/*"],
+        Section::Keys | Section::Offline | Section::OutagePlans => &["groups/*"],
         Section::Sources => &["rules/*/groups/*", "limits/groups/*"],
         Section::Applications => &["policy/allowed_groups/*", "policy/groups/*"],
         Section::Roles
@@ -84,6 +84,7 @@ pub(super) fn check_scopes(section: Section, record: &Value) -> Result<()> {
         | Section::Directories
         | Section::Settings
         | Section::Providers
+        | Section::OutagePlans
         | Section::Policies => return Ok(()),
     };
     let is_blank = |value: &Value| value.as_str().is_some_and(|text| text.trim().is_empty());

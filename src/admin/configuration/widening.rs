@@ -3,11 +3,12 @@
 use ipnet::IpNet;
 use watchword_admin_kit::Result;
 use watchword_admin_kit::caller::owner::Transition;
-use watchword_admin_kit::find::find_user;
+use watchword_admin_kit::find::{find_outage_plan, find_user};
 use watchword_api::{ConfigurationAction, ConfigurationChange};
 use watchword_core::access::role::Grant;
 use watchword_core::client::{Client, ClientKind, PolicyRules};
 use watchword_core::group::is_weaker;
+use watchword_core::outage::{OutagePlan, OutageStart};
 use watchword_core::state::State;
 use watchword_domain_operations::cluster::lease::terms_at;
 
@@ -79,6 +80,10 @@ pub(super) fn findings(
                 finding(new.hours > old.hours, "a longer lease", &["hours"]),
             ],
             [_, new] => vec![finding(new.is_some(), "offline sign-ins", &[])],
+        },
+        Section::OutagePlans => match [before, after].map(|it| find_outage_plan(it, name).ok()) {
+            [Some((_, old)), Some((_, new))] => of_outage_plan(old, new),
+            [_, new] => vec![finding(new.is_some(), "sign-ins without the directory", &[])],
         },
         Section::Sources => vec![finding(!is_new && changes("rules"), "other sync rules", &[])],
         Section::Directories => {
@@ -210,6 +215,17 @@ fn of_rules(old: &PolicyRules, new: &PolicyRules) -> Vec<Finding> {
             "more kinds of passkeys",
             &["passkeys", "passkey_models", "shared_policy"],
         ),
+    ]
+}
+
+fn of_outage_plan(old: &OutagePlan, new: &OutagePlan) -> Vec<Finding> {
+    let becomes_automatic = new.start == OutageStart::Automatic && old.start != new.start;
+    vec![
+        finding(gains(&old.groups, &new.groups), "more users", &["groups"]),
+        finding(gains(&old.clients, &new.clients), "more applications", &["applications"]),
+        finding(becomes_automatic, "an automatic start", &["start"]),
+        finding(new.hours > old.hours, "a longer emergency", &["hours"]),
+        finding(new.password_days > old.password_days, "older passwords", &["password_days"]),
     ]
 }
 

@@ -22,6 +22,7 @@ use watchword_core::login::access::password_source::Accounts;
 use watchword_core::login::access::{Origin, Situation};
 use watchword_core::login::attempt::{Asker, Verdict};
 use watchword_core::login::lockout::admission::Entrance;
+use watchword_core::outage::OutageStart;
 use watchword_core::settings::{Setting, Value};
 use watchword_core::state::State;
 use watchword_core::time::DAY_MS;
@@ -180,6 +181,9 @@ impl Review {
             review.note(Code::ExposedSecrets, High, exposed_secrets(state));
             review.note(Code::InactiveUsers, Low, inactive_users(check));
         }
+        if review.is_allowed(check, Permission::SeeDirectories) {
+            review.note(Code::AutomaticOutagePlan, Low, automatic_outage_plans(state));
+        }
         if review.is_allowed(check, Permission::SeeNodes) {
             review.note(Code::NoBackupSchedule, Medium, no_backup_schedule(state));
         }
@@ -269,6 +273,20 @@ fn no_alert_recipients(state: &State) -> Option<Failure> {
         } else {
             Remedy::edit_setting("alert.mail")
         },
+    })
+}
+
+fn automatic_outage_plans(state: &State) -> Option<Failure> {
+    let automatic = state.outage_plans().filter(|(_, plan)| plan.start == OutageStart::Automatic);
+    let directories = automatic.filter_map(|(id, _)| state.directory(id));
+    let mut names: Vec<&str> = directories.map(|directory| &*directory.name).collect();
+    names.sort_unstable();
+    let directory = (*names.first()?).to_owned();
+    Some(Failure {
+        finding: format!("The outage plan starts automatically for {}", listed(&names, "and")),
+        why: "Anyone who can cut off the directory starts an emergency, in which Watchword cannot see \
+              that an account was disabled there.",
+        remedy: Remedy::ReviewOutagePlan { directory },
     })
 }
 

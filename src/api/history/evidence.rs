@@ -55,6 +55,9 @@ pub struct EvidenceReport {
     pub access_passes: Vec<TenureView>,
     /// From when these two lists are complete, if that is after the start of the period.
     pub audit_complete_since: Option<String>,
+    /// The directory emergencies. They are complete from the same time.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub emergencies: Vec<TenureView>,
     /// The failover drills, without the results for each gateway.
     pub drills: Vec<DrillView>,
     /// How long the sign-in log is kept, in days.
@@ -65,10 +68,10 @@ pub struct EvidenceReport {
     pub verification: IntegrityView,
 }
 
-/// A role, exemption, bypass or pass, and how long it lasted.
+/// A role, exemption, bypass, pass or emergency, and how long it lasted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TenureView {
-    /// The user or application, by the name of that time.
+    /// The user, application or directory, by the name of that time.
     pub name: String,
     /// The role with its scope, the kind of exemption, or the reason.
     pub detail: String,

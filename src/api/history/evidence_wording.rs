@@ -140,7 +140,13 @@ impl EvidenceReport {
                 register,
             ),
             list("One-time bypasses", granted, &self.bypasses, log.clone()),
-            list("Temporary access passes", granted, &self.access_passes, log),
+            list("Temporary access passes", granted, &self.access_passes, log.clone()),
+            list(
+                "Directory emergencies",
+                ["Directory", "Result", "Started by", "From", "Until", ""],
+                &self.emergencies,
+                log,
+            ),
             self.drills(),
             self.logs(),
         ];

@@ -270,5 +270,7 @@ state_words! {
         SecurityQuestions = "security_questions",
         /// An LDAP application accepts passwords without TLS.
         LdapWithoutTls = "ldap_without_tls",
+        /// A directory's outage plan starts without an administrator.
+        AutomaticOutagePlan = "automatic_outage_plan",
     }
 }

@@ -182,6 +182,7 @@ impl SecurityCheckCode {
             Self::NoPasskeyWait => "New passkeys have a waiting time",
             Self::NoChangeNotices => "Users are notified of changes to their methods",
             Self::WeakPins => "Weak PINs are denied",
+            Self::AutomaticOutagePlan => "No outage plan starts automatically",
             Self::NoAlertRecipients => "Alerts have recipients",
             Self::NoBackupSchedule => "Backups are scheduled",
             Self::ShortAuditRetention => "The audit log covers at least a year",

@@ -20,9 +20,10 @@ use crate::campaign::Campaign;
 use crate::client::SharedPolicy;
 use crate::command::{
     ChangeSettings, GrantGroupRoles, PutCampaign, PutPolicy, PutRole, RecordDigest, Refusal,
-    RenameGroup,
+    RemoveOutagePlan, RenameGroup, SetOutagePlan,
 };
-use crate::id::{CampaignId, GroupId, PolicyId};
+use crate::id::{CampaignId, DirectoryId, GroupId, PolicyId};
+use crate::outage::OutagePlan;
 use crate::settings::{Kind, Setting, Value};
 use crate::state::State;
 
@@ -39,6 +40,10 @@ pub(super) enum Form {
     Campaign {
         id: CampaignId,
         campaign: Box<Campaign>,
+    },
+    OutagePlan {
+        directory: DirectoryId,
+        plan: OutagePlan,
     },
     Group {
         id: GroupId,
@@ -83,6 +88,9 @@ impl Form {
                     id,
                     campaign: Box::new(Campaign { groups, ..Campaign::clone(campaign) }),
                 }
+            }
+            RecordKey::OutagePlan(directory) => {
+                Self::OutagePlan { directory, plan: state.outage_plan(directory)?.clone() }
             }
             RecordKey::Group(id) => {
                 let group = state.group(id)?;
@@ -157,6 +165,14 @@ impl Form {
                 slots.value("reminder_days", reminder_days);
                 slots.set("grace_period", grace_clients);
             }
+            Self::OutagePlan { directory: _, plan } => {
+                let OutagePlan { groups, clients, start, hours, password_days } = plan;
+                slots.set("groups", groups);
+                slots.set("applications", clients);
+                slots.value("start", start);
+                slots.value("hours", hours);
+                slots.value("password_days", password_days);
+            }
             Self::Group { id: _, name, grants } => {
                 slots.value("name", name);
                 slots.set("roles", grants);
@@ -217,6 +233,9 @@ impl Form {
                     campaign: Campaign { groups, grace_clients, ..*campaign },
                 });
             }
+            (_, Self::OutagePlan { directory, plan }) => {
+                restore_outage_plan(state, directory, plan, undo);
+            }
             (_, Self::Role { name, permissions }) => {
                 undo.push(PutRole { name, permissions: permissions.to_vec() })
             }
@@ -236,6 +255,19 @@ impl Form {
             ) => {}
         }
         Ok(())
+    }
+}
+
+/// A plan whose groups or applications were all deleted meanwhile covers nobody, so it goes.
+fn restore_outage_plan(state: &State, directory: DirectoryId, plan: OutagePlan, undo: &mut Undo) {
+    let groups = plan.groups.iter().copied().filter(|&id| state.group(id).is_some()).collect();
+    let clients = plan.clients.iter().copied().filter(|&id| state.client(id).is_some()).collect();
+    let plan = OutagePlan { groups, clients, ..plan };
+    if plan.groups.is_empty() || plan.clients.is_empty() {
+        undo.push(RemoveOutagePlan { directory });
+        undo.steps.push(NextStep::Recreate);
+    } else {
+        undo.push(SetOutagePlan { directory, plan });
     }
 }
 

@@ -7,6 +7,7 @@ mod directory;
 pub(crate) mod group;
 mod key;
 mod offline;
+mod outage_plan;
 mod policy;
 pub(crate) mod provider;
 mod setting;
@@ -41,6 +42,7 @@ pub(super) enum Section {
     Applications,
     Keys,
     Offline,
+    OutagePlans,
     Administrators,
 }
 
@@ -61,7 +63,7 @@ struct Put<'a> {
 }
 
 impl Section {
-    pub(super) const ALL: [Self; 11] = [
+    pub(super) const ALL: [Self; 12] = [
         Self::Roles,
         Self::Directories,
         Self::Sources,
@@ -72,6 +74,7 @@ impl Section {
         Self::Applications,
         Self::Keys,
         Self::Offline,
+        Self::OutagePlans,
         Self::Administrators,
     ];
 
@@ -87,6 +90,7 @@ impl Section {
             Self::Applications => "applications",
             Self::Keys => "keys",
             Self::Offline => "offline",
+            Self::OutagePlans => "outage_plans",
             Self::Administrators => "administrators",
         }
     }
@@ -109,6 +113,7 @@ impl Section {
             Self::Providers => &[api::ListProviders::NEEDS],
             Self::Policies | Self::Applications | Self::Keys => &[api::ListApplications::NEEDS],
             Self::Offline => &[api::ShowLeases::NEEDS],
+            Self::OutagePlans => &[api::ShowOutagePlan::NEEDS],
         }
     }
 
@@ -123,6 +128,7 @@ impl Section {
             Self::Providers => &[api::PutProvider::NEEDS],
             Self::Policies | Self::Applications | Self::Keys => &[api::AddApplication::NEEDS],
             Self::Offline => &[api::AllowAlone::NEEDS],
+            Self::OutagePlans => &[api::SetOutagePlan::NEEDS, api::EditApplication::NEEDS],
         }
     }
 
@@ -172,6 +178,7 @@ impl Records<'_> {
             Section::Applications => application::names(state),
             Section::Keys => key::by_name(state).into_keys().collect(),
             Section::Offline => offline::names(state),
+            Section::OutagePlans => outage_plan::names(state),
             Section::Administrators => access::administrators(state),
         }
     }
@@ -209,6 +216,7 @@ impl Records<'_> {
             Section::Applications => application::describe(self, name),
             Section::Keys => key::describe(&self.state, name),
             Section::Offline => offline::describe(&self.state, name),
+            Section::OutagePlans => outage_plan::describe(&self.state, name),
             Section::Administrators => access::describe_administrator(&self.state, name),
         }
     }
@@ -245,6 +253,7 @@ impl Records<'_> {
             | Section::Providers
             | Section::Keys
             | Section::Offline
+            | Section::OutagePlans
             | Section::Administrators => Ok(Value::Null),
         }
     }
@@ -287,6 +296,7 @@ impl Admin {
             Section::Applications => application::put(self, put).await,
             Section::Keys => key::put(self, state, put).await,
             Section::Offline => offline::put(self, put).await,
+            Section::OutagePlans => outage_plan::put(self, put).await,
             Section::Administrators => access::put_administrator(self, put).await,
         }
     }
@@ -310,6 +320,7 @@ impl Admin {
             Section::Applications => self.call(api::RemoveApplication { name }).await,
             Section::Keys => key::remove(self, &records.state, &name).await,
             Section::Offline => self.call(api::ForbidAlone { site: name }).await,
+            Section::OutagePlans => self.call(api::RemoveOutagePlan { name }).await,
             Section::Administrators => {
                 self.call(api::RemoveAdministrator {
                     user: name,

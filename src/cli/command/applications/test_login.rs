@@ -1,7 +1,7 @@
 //! `test`: lets an administrator try one login, step by step.
 
 use clap::Args;
-use watchword_api::{TestLogin, TestOutcome, TryLogin};
+use watchword_api::{TestLogin, TestOutcome, TestReport, TryLogin};
 
 use crate::client::connection::Connection;
 use crate::terminal::input::ask;
@@ -29,20 +29,29 @@ pub struct TestLoginArgs {
 
 pub fn run(args: &TestLoginArgs) -> Done {
     let node = Connection::open(&args.node)?;
+    converse(&args.user, args.client.as_deref(), |body| node.call(TryLogin { body }))
+}
+
+/// Asks for the user's input, and has `send` try it, until the sign-in is decided.
+pub(crate) fn converse(
+    user: &str,
+    client: Option<&str>,
+    send: impl Fn(TestLogin) -> Result<TestReport, Failure>,
+) -> Done {
     let mut prompt = "Password, passcode, or password,passcode: ".to_owned();
     let mut challenge = None;
     loop {
         let ended = || Failure::new("standard input ended before the sign-in was complete");
         let login = TestLogin {
-            username: args.user.clone(),
+            username: user.to_owned(),
             credential: ask(&prompt)?.ok_or_else(ended)?,
             challenge,
-            client: args.client.clone(),
+            client: client.map(str::to_owned),
         };
         if notes_reach_terminal() {
             print_note("signing in; the user may receive a push notification, SMS or voice call …");
         }
-        let report = node.call(TryLogin { body: login })?;
+        let report = send(login)?;
         for (number, step) in (1..).zip(&report.steps) {
             print_line(&format!("{number}. {step}"))?;
         }

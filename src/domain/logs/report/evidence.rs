@@ -20,6 +20,7 @@ use watchword_core::report::privilege::{Privilege, PrivilegeHolder, Tenure};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
+use super::emergency::emergencies;
 use super::period::Period;
 use super::usage::Usage;
 use super::{Reporter, now};
@@ -77,6 +78,7 @@ impl Reporter {
                 bypasses,
                 access_passes: passes,
                 audit_complete_since: if_late(state.complete_since(Log::Audit)),
+                emergencies: emergencies(&cluster, &state, &time)?,
                 drills: drills.map(|drill| drill_summary(&state, drill)).collect(),
                 sign_in_retention_days: state.retention().sign_in_days,
                 audit_retention_days: state.retention().audit_days,

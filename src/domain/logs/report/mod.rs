@@ -3,6 +3,7 @@
 //! The leader adds the sign-in log to the [totals](watchword_core::report::totals) every few minutes. A
 //! report adds what is left to a copy, so it is exact without reading more than those minutes.
 
+mod emergency;
 mod evidence;
 mod period;
 mod schedule;

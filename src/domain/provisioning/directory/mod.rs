@@ -7,6 +7,7 @@ pub mod definition;
 pub mod health;
 mod ldap;
 mod lockout;
+pub mod outage;
 mod radius;
 mod stored_secret;
 mod survey;

@@ -4,7 +4,7 @@ import re
 import subprocess
 
 from clients import PASSWORD, Gateway, Https, Ldap, Load, Radsec
-from directory import DomainGateway, drop_packets, pass_packets, start_directory, wrong_passwords
+from directory import DomainGateway, drop_packets, follow_outage_plan, pass_packets, start_directory, wrong_passwords
 from host import BALANCER, ROOT, SCRATCH, Daemon, run, wait_until, write
 from network import HERE, HOSTS, NODE_NAMES, Nodes, at, block, cli, shown
 
@@ -248,6 +248,11 @@ def lost_directory():
     wait_until("all nodes know", lambda: all(directory(name)["state"] == "unreachable" for name in NODE_NAMES))
     wait_until("all nodes stay", lambda: all(health(name) == "ready" for name in NODE_NAMES) and len(holders()) == 1)
     print("no node reaches the directory, and all pass their health checks")
+
+    for name in NODE_NAMES:
+        pass_packets(name)
+    wait_until("the directory is back", lambda: all(directory(name)["state"] == "reachable" for name in NODE_NAMES))
+    follow_outage_plan(vpn)
 
 
 JOURNEYS = {"nginx": nginx, "nginx-plain": nginx_plain, "haproxy": haproxy, "keepalived": keepalived, "directory": lost_directory}

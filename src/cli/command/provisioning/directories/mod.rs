@@ -1,5 +1,6 @@
 //! `directory …`: manages the directories that check passwords.
 
+mod outage;
 mod setup;
 
 use std::io::{IsTerminal, stdin};
@@ -18,6 +19,7 @@ use watchword_base::output::csv::Cell;
 use watchword_core::client::Requirement;
 use watchword_core::directory::Probe;
 
+use self::outage::OutageCommand;
 use self::setup::{BrowseArgs, ConnectArgs, ServersArgs, TrustArgs};
 use crate::client::connection::Connection;
 use crate::terminal::confirm::YesArgs;
@@ -56,6 +58,9 @@ pub enum DirectoryCommand {
     Servers(ServersArgs),
     /// Trust new server certificates for an LDAP directory
     Trust(TrustArgs),
+    /// Manage the plan for signing in while a directory is down
+    #[command(subcommand)]
+    Outage(OutageCommand),
     /// Edit a directory
     #[command(subcommand)]
     Edit(EditCommand),
@@ -295,6 +300,7 @@ pub fn run(command: DirectoryCommand) -> Done {
         DirectoryCommand::Accounts(args) => setup::browse(args, DirectoryEntryKind::Account),
         DirectoryCommand::Servers(args) => setup::servers(&args),
         DirectoryCommand::Trust(args) => setup::trust(&args),
+        DirectoryCommand::Outage(command) => outage::run(command),
         DirectoryCommand::Add(AddDirectoryCommand::Ldap(args)) => {
             add(args.name, args.ldap.fields()?, &args.node, &args.format)
         }

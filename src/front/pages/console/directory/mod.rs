@@ -2,6 +2,8 @@
 
 mod connect;
 mod form;
+mod health;
+pub(super) mod outage;
 mod servers;
 
 use axum::extract::Path;
@@ -9,7 +11,8 @@ use axum::routing::get;
 use watchword_api::{
     AddDirectory, AddScimSource, AddSource, AlertCode, AlertKind, AlertView, ConnectionTest,
     DirectoryEdit, DirectoryReport, DirectorySpec, DirectoryTest, DirectoryType, DirectoryView,
-    EditDirectory, ListDirectories, ListSources, RemoveDirectory, ShowDirectory, TestDirectory,
+    EditDirectory, ListDirectories, ListSources, RemoveDirectory, ShowDirectory, ShowOutagePlan,
+    TestDirectory,
 };
 use watchword_sign_in::PageResult;
 
@@ -35,7 +38,7 @@ pub(super) fn routes() -> Vec<Route> {
         ),
         Route::new("/directories/named/{name}/remove", RemoveDirectory::NEEDS, get_or_post(remove)),
     ];
-    own.into_iter().chain(connect::routes()).collect()
+    own.into_iter().chain(outage::routes()).chain(connect::routes()).collect()
 }
 
 pub(super) fn page_of(name: &str) -> String {
@@ -97,6 +100,9 @@ async fn list(cx: ConsoleRequest) -> PageResult {
 
 /// The first of `alerts` that concerns the directory `name`.
 fn status(name: &str, alerts: &[AlertView]) -> Cell {
+    if let Some(emergency) = alerts.iter().find(|it| outage::directory_of(it) == Some(name)) {
+        return Cell::pill(Tone::Bad, emergency.title()).to(outage::page_of(name));
+    }
     let mut own = alerts.iter().filter(|alert| alert.subject == name);
     let pill = own.find_map(|alert| match (alert.kind, alert.code) {
         (_, Some(AlertCode::ServiceAccountPasswordExpiring)) => Some((Tone::Warn, alert.title())),
@@ -115,8 +121,11 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let page = page_of(&name);
     let directory = cx.call(ShowDirectory { name: name.clone() }).await?.record;
     let source = source::of_directory(&cx, &name).await?;
+    let outage_plan = cx.call(ShowOutagePlan { name: name.clone() }).await?;
     let has_more_uses = connect::has_more_uses(&cx, &directory, source.is_some());
+    let nodes = health::NodeStatuses::read(&cx).await?;
     let view = |reports: Option<Table>| {
+        let health = nodes.as_ref().map(|nodes| nodes.card(&name));
         let fields = [
             Field::text("username", "Username").required(),
             Field::credential("password", "Password").required(),
@@ -132,6 +141,8 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         let actions = [
             Action::link("Check servers", format!("{page}/servers"))
                 .when(directory.kind == DirectoryType::Ldap),
+            Action::link("Outage plan", outage::page_of(&name))
+                .when(directory.kind == DirectoryType::Ldap),
             Action::link("Set up sync and sign-in", format!("{page}/use")).when(has_more_uses),
             Action::link("Edit", format!("{page}/edit")).when(cx.may::<EditDirectory>()),
             Action::link("Remove", format!("{page}/remove"))
@@ -139,8 +150,9 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
                 .when(cx.may::<RemoveDirectory>()),
         ];
         let view = View::new(&directory.name).offering(actions.into_iter().flatten());
+        let view = view.with_all(outage::notice(&outage_plan));
         view.with_all(source.as_ref().map(|source| tabs(&name, source, &page))).with(CardColumns {
-            wide: cx.may::<TestDirectory>().then_some(test).into_iter().collect(),
+            wide: cx.may::<TestDirectory>().then_some(test).into_iter().chain(health).collect(),
             narrow: vec![Card::new("Connection details").with(facts(&directory))],
         })
     };

@@ -47,6 +47,18 @@ pub(in crate::console) async fn scope(
     cx: &ConsoleRequest,
     now: &[String],
 ) -> Result<Vec<Field>, PageError> {
+    let options = [("everybody", "All users"), ("groups", "Selected groups")];
+    let scope = Field::radios("scope", "Scope", options);
+    let scope = scope.value(if now.is_empty() { "everybody" } else { "groups" });
+    let groups = some_groups(cx, now).await?.into_iter();
+    Ok([scope].into_iter().chain(groups.map(|field| field.only_if("scope", "groups"))).collect())
+}
+
+/// Asks for groups. [`chosen`] reads them from the field `groups`.
+pub(in crate::console) async fn some_groups(
+    cx: &ConsoleRequest,
+    now: &[String],
+) -> Result<Vec<Field>, PageError> {
     let first = groups(cx, None, TICKS_MAX).await?;
     let is_long = first.next.is_some();
     let found = match cx.form().text("groups-more-search").filter(|_| is_long) {
@@ -75,11 +87,7 @@ pub(in crate::console) async fn scope(
     let found = [none].into_iter().chain(offered).collect();
     let picked = cx.form().given("groups-more").map(option);
     let more = is_long.then(|| Field::picker("groups-more", "Add group", picked, found));
-    let options = [("everybody", "All users"), ("groups", "Selected groups")];
-    let scope = Field::radios("scope", "Scope", options);
-    let scope = scope.value(if now.is_empty() { "everybody" } else { "groups" });
-    let groups = [ticks].into_iter().chain(more).map(|field| field.only_if("scope", "groups"));
-    Ok([scope].into_iter().chain(groups).collect())
+    Ok([ticks].into_iter().chain(more).collect())
 }
 
 /// The first groups with the words `q` in their names. None for a role that may not see groups.
