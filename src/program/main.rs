@@ -198,6 +198,8 @@ enum Command {
     Logout(client::sign_in::LogoutArgs),
     /// Print a read-only console access code for a disconnected node
     ConsoleCode(cluster::console_code::ConsoleCodeArgs),
+    /// Name the likely cause of failed sign-ins
+    Diagnose(monitoring::diagnosis::DiagnoseArgs),
     /// Show the sign-in log
     #[command(name = "sign-ins")]
     Attempts(monitoring::attempts::AttemptsArgs),
@@ -318,6 +320,7 @@ fn run(command: Command) -> Done {
         Command::Login(args) => client::sign_in::login(&args),
         Command::Logout(args) => client::sign_in::logout(&args),
         Command::ConsoleCode(args) => cluster::console_code::run(&args),
+        Command::Diagnose(args) => monitoring::diagnosis::run(args),
         Command::Attempts(args) => monitoring::attempts::run(&args),
         Command::Alert(command) => monitoring::alerts::run(command),
         Command::Security(command) => monitoring::security::run(command),
@@ -345,6 +348,7 @@ mod tests {
             ("user list", LastState::Shown),
             ("sign-ins", LastState::Shown),
             ("members", LastState::Accepted),
+            ("diagnose --format json", LastState::Accepted),
             ("members --format json", LastState::Refused),
             ("user show jo --format json", LastState::Refused),
             ("sign-ins --csv", LastState::Refused),

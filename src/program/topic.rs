@@ -38,7 +38,16 @@ const TOPICS: &[Topic] = &[
     },
     Topic {
         heading: "Monitoring",
-        commands: &["status", "sign-ins", "audit", "report", "alert", "security", "support-bundle"],
+        commands: &[
+            "status",
+            "diagnose",
+            "sign-ins",
+            "audit",
+            "report",
+            "alert",
+            "security",
+            "support-bundle",
+        ],
     },
     Topic { heading: "Services", commands: &["serve", "check", "portal", "delivery"] },
     Topic {

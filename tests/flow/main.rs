@@ -25,5 +25,6 @@ mod simulation;
 mod slow_users;
 mod soap;
 mod spin;
+mod troubleshooting;
 mod web;
 mod years;

@@ -42,6 +42,10 @@ impl LastState {
 
     /// The choice for a command line without the flag.
     pub fn without_flag(matches: &ArgMatches) -> Self {
+        if matches.subcommand_name() == Some("diagnose") {
+            // A lost quorum is one of its answers, also for programs.
+            return Self::Accepted;
+        }
         let mut command = matches;
         while let Some((_, below)) = command.subcommand() {
             command = below;

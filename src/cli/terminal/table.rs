@@ -62,8 +62,12 @@ impl Listing {
         self.table.add_row(cells.into_iter().map(|cell| escaped_lines(cell.as_ref()).into_owned()));
     }
 
+    pub(crate) fn has_rows(&self) -> bool {
+        self.table.row_count() > 0
+    }
+
     /// Converts the times, before the widths of the columns are measured.
-    pub(super) fn with_local_times(mut self) -> Self {
+    pub(crate) fn with_local_times(mut self) -> Self {
         for row in self.table.row_iter_mut() {
             let cells = row.cell_iter().map(|cell| localised(&cell.content()));
             *row = Row::from(cells.collect::<Vec<_>>());

@@ -21,6 +21,7 @@ use super::scene::{Scene, World};
 
 /// How long a tick is, and how long a message takes.
 pub(super) const TICK: Duration = Duration::from_millis(5);
+const RELAXED_TICK: Duration = Duration::from_millis(20);
 const LATENCY: Duration = Duration::from_millis(1);
 /// All random numbers follow from this seed, so that a test that fails once fails again.
 const SEED: u64 = 1;
@@ -29,6 +30,15 @@ const LOG: &str = "WATCHWORD_FLOW_LOG";
 
 /// A test in a box, so that the compiler generates the code that runs it only once.
 type Test = Box<dyn FnOnce(Scene) -> Pin<Box<dyn Future<Output = ()>>> + Send>;
+
+/// The cluster of a test.
+struct Layout {
+    nodes: usize,
+    placements: Vec<Placement>,
+    level: u32,
+    /// Whether ticks are longer, and heartbeats rarer.
+    is_relaxed: bool,
+}
 
 /// Runs a test with one node.
 pub(crate) fn flow(test: impl AsyncFnOnce(Scene) + Send + 'static) {
@@ -71,6 +81,14 @@ pub(crate) fn flow_of_three_at_level(level: u32, test: impl AsyncFnOnce(Scene) +
     run(3, Vec::new(), level, Box::new(|scene| Box::pin(test(scene))));
 }
 
+/// Runs a test with three nodes for which minutes pass tick by tick. That costs several times less,
+/// but a round trip takes 40 ms, and an election some seconds.
+pub(crate) fn relaxed_flow_of_three(test: impl AsyncFnOnce(Scene) + Send + 'static) {
+    let layout =
+        Layout { nodes: 3, placements: Vec::new(), level: FEATURE_LEVEL, is_relaxed: true };
+    run_with(layout, Box::new(|scene| Box::pin(test(scene))));
+}
+
 /// Runs a test with one node for each of `placements`. The first must be a full node that may vote.
 pub(crate) fn flow_of(placements: &[Placement], test: impl AsyncFnOnce(Scene) + Send + 'static) {
     let test: Test = Box::new(|scene| Box::pin(test(scene)));
@@ -88,30 +106,36 @@ pub(crate) fn days(count: u64) -> Duration {
 }
 
 fn run(nodes: usize, placements: Vec<Placement>, level: u32, test: Test) {
+    run_with(Layout { nodes, placements, level, is_relaxed: false }, test);
+}
+
+fn run_with(layout: Layout, test: Test) {
     let filter = EnvFilter::try_from_env(LOG).unwrap_or_else(|_| EnvFilter::new("off"));
     // Another test of this process may have set the subscriber already.
     drop(tracing_subscriber::fmt().with_env_filter(filter).with_test_writer().try_init());
     // A new thread: this one may have drawn the keys of its hash maps already.
     let run = thread::spawn(move || {
         let counters = Counters::default();
-        metrics::with_local_recorder(&counters, || {
-            simulate(nodes, placements, level, &counters, test)
-        });
+        metrics::with_local_recorder(&counters, || simulate(layout, &counters, test));
     });
     if let Err(panic) = run.join() {
         resume_unwind(panic);
     }
 }
 
-fn simulate(nodes: usize, placements: Vec<Placement>, level: u32, counters: &Counters, test: Test) {
+fn simulate(layout: Layout, counters: &Counters, test: Test) {
+    let Layout { nodes, placements, level, is_relaxed } = layout;
     // This comes before the simulation: the name of the directory depends on other processes.
     let dir = scratch_directory().expect("a directory");
     let spin_guard = SpinGuard::start().expect("a guard");
     panics::watch();
     entropy::simulate(SEED);
-    let mut sim = network(SEED, TICK, LATENCY).build();
+    let mut sim = network(SEED, if is_relaxed { RELAXED_TICK } else { TICK }, LATENCY).build();
     let mut world = World::new(nodes, dir.path(), counters.clone());
     world.setup.feature_level = level;
+    if is_relaxed {
+        world.hosts.iter().for_each(|host| host.relax());
+    }
     let world = Rc::new(world);
     let scene = Scene::of(world.clone());
     sim.client("test", async move {

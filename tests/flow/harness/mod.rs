@@ -34,7 +34,7 @@ pub(crate) use client::plug_in::{PlugIn, PlugInReply};
 pub(crate) use client::program::{Call, Reply};
 pub(crate) use drive::{
     days, flow, flow_at_both_levels, flow_at_level, flow_of, flow_of_three, flow_of_three_at_level,
-    minutes, try_flow,
+    minutes, relaxed_flow_of_three, try_flow,
 };
 pub(crate) use outcome::Outcome;
 pub(crate) use routers::{Front, Routers};

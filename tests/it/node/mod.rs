@@ -4,6 +4,7 @@ mod alerts;
 mod bad_requests;
 mod certificate_expiry;
 mod certificate_files;
+mod diagnose;
 mod health;
 mod idle_connections;
 mod key_sealing;

@@ -4,12 +4,10 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use fastrand::Rng;
 use watchword_api::{self as api, ClientSpec, DryRun, RowOutcome, SettingsEdit};
-use watchword_cluster::Timing;
 use watchword_core::Applied;
 use watchword_core::alone::Terms;
 use watchword_core::command::SetDeputy;
@@ -20,7 +18,7 @@ use super::office::{self, Office};
 use super::plan::{APP_USERS, FOUNDER, Plan, TOKEN_USERS};
 use crate::cluster_setup::{ClusterSetup, admit_as, place_founder};
 use crate::driver::Driver;
-use crate::environment::host::{Host, Pace};
+use crate::environment::host::Host;
 use crate::fault::link::Links;
 use crate::fault::membership_changes::{HostAction, MembershipWork};
 use crate::history::{Class, SharedHistory};
@@ -33,23 +31,12 @@ use crate::workload::nas::secret;
 
 /// The host of the client and the phones. It reaches all nodes at all times.
 const OFFICE: &str = "office";
-/// What idle nodes do is most of the work of a run. An election still takes less time than a deputy
-/// needs to notice a cut.
-const PACE: Pace = Pace {
-    timing: Timing {
-        heartbeat: Duration::from_millis(500),
-        election_min: Duration::from_millis(1_100),
-        election_max: Duration::from_millis(1_600),
-    },
-    checkpoint: Duration::from_secs(60),
-    readiness: Duration::from_millis(250),
-};
 
 impl<'a> Run<'a> {
     /// Creates the cluster, and waits until the deputies hold their leases.
     pub(super) fn set_up(plan: &'a Plan, mut driver: Driver<'static>) -> anyhow::Result<Self> {
         driver.invariants = invariant::of_deputies();
-        driver.hosts.iter().for_each(|host| host.pace.set(PACE));
+        driver.hosts.iter().for_each(|host| host.relax());
         let seed = plan.scenario.seed;
         let office = Rc::new(Office::new(driver.hosts.clone(), driver.history.clone(), seed));
         let founding = Rc::new(Founding {

@@ -241,6 +241,20 @@ impl Host {
         self.snapshot_after.set(snapshot_after);
     }
 
+    /// From its next start on, an idle node does little, which is otherwise most of the work of a run.
+    /// An election still takes less time than a deputy needs to notice a cut.
+    pub fn relax(&self) {
+        self.pace.set(Pace {
+            timing: Timing {
+                heartbeat: Duration::from_millis(500),
+                election_min: Duration::from_millis(1_100),
+                election_max: Duration::from_millis(1_600),
+            },
+            checkpoint: Duration::from_secs(60),
+            readiness: Duration::from_millis(250),
+        });
+    }
+
     /// Has its node write backups into `folder`, now and after each start, until the host is wiped.
     ///
     /// # Panics

@@ -3,6 +3,7 @@
 pub mod alerts;
 pub mod attempts;
 pub mod audit;
+pub mod diagnosis;
 pub mod reports;
 pub mod review;
 pub mod security;

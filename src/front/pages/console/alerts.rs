@@ -138,6 +138,9 @@ fn destination(alert: &AlertView) -> Destination {
         Objection => Destination::objected_sign_ins(),
         Backup => to("View backups", "backups", api::ShowBackups::NEEDS),
         Syslog => to("View settings", "settings?topic=alerts", api::ListSettings::NEEDS),
+        Directory if let Some(name) = directory::outage::directory_of(alert) => {
+            directory::outage::destination(name)
+        }
         Directory => to("Test directory", &directory::page_of(subject), api::ShowDirectory::NEEDS),
         Sync if matches!(
             alert.code,
@@ -154,6 +157,9 @@ fn destination(alert: &AlertView) -> Destination {
         Provider => to("View providers", "providers", api::ListProviders::NEEDS),
         Gateway if alert.remedy == Some(api::Remedy::ReviewDisconnects) => {
             Destination::disconnects()
+        }
+        Gateway if alert.code.is_some_and(api::AlertCode::is_gateway_fault) => {
+            to("Diagnose", super::sign_ins::diagnosis::PAGE, api::Diagnose::NEEDS)
         }
         Gateway => to("View applications", "applications", api::ListApplications::NEEDS),
         Fraud => to("View user", &person::page_of(subject), api::ShowUser::NEEDS),

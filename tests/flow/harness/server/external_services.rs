@@ -106,6 +106,11 @@ impl Scene {
         tell_of_call(self.host(), call, status).await.expect("the node answers").done();
     }
 
+    /// Restarts a server, which ends its connections.
+    pub(crate) async fn restart_server(&self, host: &'static str) {
+        self.drive(move |sim| sim.bounce(host)).await;
+    }
+
     /// Holds back all messages between the nodes and `host`.
     pub(crate) fn hold(&self, host: &str) {
         self.world.hosts.iter().for_each(|node| turmoil::hold(node.name.as_str(), host));

@@ -162,8 +162,20 @@ fn row(cx: &ConsoleRequest, change: &AuditView, has_origin: bool) -> Vec<Cell> {
     [time(change), activity(change)].into_iter().chain(origin.into_iter().flatten()).collect()
 }
 
+pub(super) fn page_of(number: u64) -> String {
+    format!("audit?change={number}")
+}
+
+/// The change in one cell, for a narrow list.
+pub(super) fn headline(change: &AuditView) -> Cell {
+    let author = change.initiator();
+    let facts = [change.time.as_str(), &author, change.ticket().unwrap_or_default()];
+    let facts: Vec<_> = facts.into_iter().filter(|fact| !fact.is_empty()).collect();
+    Cell::text(sentence::without_author(change)).to(page_of(change.number)).note(facts.join(", "))
+}
+
 fn time(change: &AuditView) -> Cell {
-    Cell::text(&change.time).to(format!("audit?change={}", change.number))
+    Cell::text(&change.time).to(page_of(change.number))
 }
 
 /// The change as a sentence, with as many details as a list has room for.
@@ -178,7 +190,7 @@ fn activity(change: &AuditView) -> Cell {
     details.extend((more > 0).then(|| {
         format!("Open the entry to see {}.", counted(more, "more detail", "more details"))
     }));
-    let page = (more > 0).then(|| format!("audit?change={}", change.number));
+    let page = (more > 0).then(|| page_of(change.number));
     Cell::text(sentence::of(change)).to(page).note(details.join(" "))
 }
 

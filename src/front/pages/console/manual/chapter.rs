@@ -32,6 +32,7 @@ const CHAPTERS: &[(&str, &str)] = &[
     ("certificate", "operations/certificates"),
     ("certificate/eap", "applications/eap"),
     ("directories", "passwords/ldap"),
+    ("directories/named/*/outage", "passwords/outage-plan"),
     ("directories/scim", "users/scim"),
     ("directories/source", "users/directory-sync"),
     ("groups", "users/groups"),
@@ -71,6 +72,7 @@ const CHAPTERS: &[(&str, &str)] = &[
     ("settings/messages", "methods/email"),
     ("setup", "start/tutorial"),
     ("sign-ins", "operations/logs"),
+    ("sign-ins/diagnose", "operations/troubleshooting"),
     ("sign-ins/number", "reference/reason-codes"),
     ("tokens", "methods/tokens"),
 ];

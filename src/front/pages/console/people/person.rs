@@ -4,7 +4,7 @@ use axum::extract::Path;
 use axum::routing::get;
 use watchword_api::{
     AddPhone, AlertKind, AssignToken, AttemptQuery, AttemptView, AuditQuery, AuditView, DeviceType,
-    DeviceView, DismissFraudReport, EnrolledBy, ListAttempts, ListBrowsers, ListChanges,
+    DeviceView, Diagnose, DismissFraudReport, EnrolledBy, ListAttempts, ListBrowsers, ListChanges,
     ListUserExemptions, NumberOrigin, RecoveryView, RemoveMethod, ShowUser, UserExemptionQuery,
     UserState, UserView,
 };
@@ -243,6 +243,7 @@ fn tabs(cx: &ConsoleRequest, person: &PersonRecord) -> Tabs {
     let tabs = [
         Some(("Overview", person.page.clone())),
         cx.may::<ListAttempts>().then(|| ("Sign-ins", of_user("sign-ins"))),
+        cx.may::<Diagnose>().then(|| ("Diagnose", of_user(sign_ins::diagnosis::PAGE))),
         cx.may::<ListChanges>().then(|| ("Audit log", of_user("audit"))),
     ];
     Tabs::new("User", tabs.into_iter().flatten(), &person.page)

@@ -2,20 +2,22 @@
 
 mod current_rule;
 mod detail;
+pub(super) mod diagnosis;
 
 use std::ops::Range;
 
 use axum::routing::get;
 use futures::FutureExt;
 use watchword_api::{
-    AttemptQuery, AttemptView, BrowserView, DecidedAloneView, ListAttemptApplications,
+    AttemptQuery, AttemptView, BrowserView, DecidedAloneView, Diagnose, ListAttemptApplications,
     ListAttempts, ListUsers, ReasonCode, Records, ShowUser, SignInResult, WAIT_SECONDS_MAX,
 };
 use watchword_base::clock;
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, Cell, Field, Form, Live, Mistake, Table, Text, Tone, View, sentence,
+    Action, Actions, Card, Cell, Field, Form, Live, Mistake, Table, Tabs, Text, Tone, View,
+    sentence,
 };
 use crate::console::people::person;
 use crate::console::shared::csv_export::CsvChunk;
@@ -25,7 +27,7 @@ use crate::console::shared::route::Route;
 use crate::console::shared::url::address;
 use crate::console::shared::{csv_export, days};
 
-const TITLE: &str = "Sign-in log";
+const PAGE: &str = "sign-ins";
 /// Rows of a page, and of the overview.
 pub(super) const ROWS: usize = 50;
 const BRIEF_ROWS: usize = 5;
@@ -62,9 +64,17 @@ const SPANS: [(&str, &str); 6] = [
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::new("/sign-ins", ListAttempts::NEEDS, get(list)),
+        Route::new("/sign-ins/diagnose", Diagnose::NEEDS, get(diagnosis::show)),
         Route::new("/sign-ins/export", ListAttempts::NEEDS, get(export)),
         Route::new("/sign-ins/number/{number}", ListAttempts::NEEDS, get(detail::show)),
     ]
+}
+
+/// The title and the tabs, of which one is `open`. The other tab is about the same user.
+fn heading(cx: &ConsoleRequest, open: &str) -> View {
+    let of_user = |page: &str| address(page, [("user", cx.query.get("user"))]);
+    let tabs = [("Sign-ins", of_user(PAGE)), ("Diagnose", of_user(diagnosis::PAGE))];
+    View::new("Sign-in log").with(Tabs::new("Sign-in log", tabs.into_iter(), &of_user(open)))
 }
 
 async fn list(cx: ConsoleRequest) -> PageResult {
@@ -83,7 +93,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
                 Ok(reason) => Card::of(Text::new(sentence(&reason))),
                 Err(_) => Card::of(table(&cx, &[], false)).with_all(name_hint(&cx)),
             });
-            return cx.show(View::new(TITLE).with(filter).with_all(none));
+            return cx.show(heading(&cx, PAGE).with(filter).with_all(none));
         }
         Err(error) => return Err(error),
     };
@@ -95,7 +105,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         }
         _ => "",
     };
-    let view = View::new(TITLE).lead(lead).with(filter(&cx, applications?, &attempts));
+    let view = heading(&cx, PAGE).lead(lead).with(filter(&cx, applications?, &attempts));
     let rows = table(&cx, &attempts, false);
     let card = if cx.query.has("before") {
         Card::of(rows)
