@@ -84,6 +84,14 @@ impl Caller {
         self
     }
 
+    /// The same, for an `operation` that is needed most when there is no quorum.
+    #[must_use]
+    pub fn accepting_last_state(&self, operation: &Declaration) -> Self {
+        let mut caller = self.clone();
+        caller.freshness.state_age.get_or_insert_default();
+        caller.for_operation(operation)
+    }
+
     /// Returns a state that is as fresh as the request needs.
     pub(crate) async fn read(&self) -> Result<State, ReadError> {
         if !self.falls_back(|| self.cluster.cut_off_since()) {
