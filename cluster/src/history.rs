@@ -72,6 +72,10 @@ fn keys(bytes: &[u8], keys: &mut Vec<u64>) {
         None => match read_record(bytes) {
             Some(record::Record::WentOn { user, .. }) => user,
             Some(record::Record::Attempt { .. }) => record::person_in(bytes),
+            Some(record::Record::Event(event)) => {
+                keys.extend(event.mentioned_names().iter().map(|name| HistoryKey::id(name.0).0));
+                event.user
+            }
             other => other.as_ref().and_then(record::Record::person),
         },
     };

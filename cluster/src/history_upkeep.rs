@@ -67,8 +67,9 @@ struct Upkeep {
     fetched: Fetched,
     grace: Duration,
     unanswered: Option<Unanswered>,
-    /// How far each erasure has come. Those that are not here have not begun.
-    erasures: BTreeMap<UserId, ErasureProgress>,
+    /// How far each erasure has come. Those that are not here have not begun. A name can be erased again with
+    /// another person, so the key has the number of the first record that stays.
+    erasures: BTreeMap<(UserId, u64), ErasureProgress>,
 }
 
 /// A gap that all other members have too.
@@ -265,12 +266,12 @@ impl Upkeep {
             let begun = state.history().segments().map(|(first, _)| first);
             let waiting = ErasureProgress::Waiting(begun.take_while(|first| *first < end).last());
             let is_due = |(user, until): &(UserId, u64)| {
-                let progress = self.erasures.get(user);
+                let progress = self.erasures.get(&(*user, *until));
                 *until <= end && ![Some(&waiting), Some(&ErasureProgress::Done)].contains(&progress)
             };
-            erased.find(is_due).map(|(user, _)| (user, waiting, state.clone()))
+            erased.find(is_due).map(|erasure| (erasure, waiting, state.clone()))
         });
-        let Some((user, waiting, state)) = due else { return Ok(false) };
+        let Some((erasure @ (user, _), waiting, state)) = due else { return Ok(false) };
         let erased = self.blocking(move |cluster| {
             let ((segments, _), erasures) = (state.history().marks(), cluster.erasures(&state)?);
             cluster.inner.archive.erase(HistoryKey::id(user.0).0, &segments, &erasures)
@@ -280,7 +281,7 @@ impl Upkeep {
             EraseOutcome::Waiting => waiting,
             EraseOutcome::All => ErasureProgress::Done,
         };
-        self.erasures.insert(user, progress);
+        self.erasures.insert(erasure, progress);
         Ok(true)
     }
 

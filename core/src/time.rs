@@ -32,6 +32,14 @@ impl Timestamp {
         Self(self.0.saturating_sub(ms))
     }
 
+    /// This moment as the end of something that was given as a duration: one millisecond after its whole
+    /// second. Dates and typed times are whole seconds, so a correction of the time can tell the two apart,
+    /// wherever the end is copied.
+    #[must_use]
+    pub fn ending_duration(self) -> Self {
+        Self(self.seconds() * 1000).plus_ms(1)
+    }
+
     /// Returns the milliseconds since `earlier`, or zero if `earlier` is later than this moment.
     pub fn ms_since(self, earlier: Self) -> u64 {
         self.0.saturating_sub(earlier.0)

@@ -8,6 +8,7 @@
 //! Some times stay as they are:
 //!
 //! * The dates in policies, exemptions and restrictions. Administrators choose them, whatever the clock shows.
+//!   An end that was given as a duration does move.
 //! * The history, the measured time, and the times that a directory reports.
 //! * The times of leases. They stand for steps that a deputy may accept, and it may not hear of this.
 //! * The steps of barred imports. One that was accepted while the time was ahead must stay used up.
@@ -72,6 +73,15 @@ impl Shift {
         if self.is_ahead(since) { self.back(until) } else { until }
     }
 
+    /// Corrects an end that was [given as a duration](Timestamp::ending_duration). Nobody knows when that began,
+    /// so it keeps no more time than it had at the latest entry. A date stays.
+    pub(crate) fn duration_end(self, until: Timestamp) -> Timestamp {
+        if until != until.ending_duration() || !self.is_ahead(until) {
+            return until;
+        }
+        self.back(until).max(self.now).minus_ms(1).ending_duration()
+    }
+
     /// Whether a record that is kept for as long as its challenge lives expires later than any
     /// challenge can by the right time. Then nothing needs it any more.
     fn outlives(self, expires: Timestamp) -> bool {
@@ -99,6 +109,11 @@ impl State {
         let ahead = std::mem::replace(&mut self.time, now);
         self.correct_users(shift);
         self.correct_sign_ins(shift);
+        if shift.corrects_all_times {
+            self.correct_durations(shift);
+        }
+        // At worst, a sync is announced twice.
+        self.announced_batches = OrdMap::default();
         // Nobody knows when an overlap began. It had better end too early than come back.
         let stays_until = if shift.corrects_all_times { now } else { ahead };
         change(
@@ -121,6 +136,7 @@ impl State {
         self.receipts.correct_time(shift);
         self.groups.correct_time(shift);
         self.gateways.correct_time(shift);
+        self.outages.correct_time(shift);
         self.gap_state.correct_time(shift);
         self.history.correct_time(shift);
         self.totals.correct_time(shift, now);

@@ -439,6 +439,7 @@ impl Node {
 
     async fn close(mut self) -> Result<(), ShutdownError> {
         self.services.stop().await;
+        self.admin.flush_accounting().await;
         let closed = self.cluster.shutdown().await;
         self.services.stop_peers().await;
         closed

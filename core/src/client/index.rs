@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 
-use super::{Client, ProxyClient, WebProtocol};
+use super::{Client, ProxyClient, SecondFactor, WebProtocol};
 use crate::id::ClientId;
 use crate::persistent_map::{OrdMap, changes};
 use crate::state::State;
@@ -24,6 +24,10 @@ pub enum ClientKey {
     SiteHost(Arc<str>),
     /// An address range of an LDAP application.
     LdapRange(IpNet),
+    /// A group whose new members may get into the application without MFA.
+    WaivedByJoining(Arc<str>),
+    /// A group whose former members may.
+    WaivedByLeaving(Arc<str>),
 }
 
 /// The keys of all applications.
@@ -53,6 +57,13 @@ fn keys_of(client: &Client) -> Vec<ClientKey> {
             keys.extend(hosts.map(|host| ClientKey::SiteHost(host.into())));
         }
         None => {}
+    }
+    if client.policy.has_password_only_rule() {
+        keys.extend(client.allowed_groups().iter().cloned().map(ClientKey::WaivedByJoining));
+        keys.extend(client.policy.second_factor_of.iter().map(|(group, methods)| match methods {
+            SecondFactor::None => ClientKey::WaivedByJoining(group.clone()),
+            SecondFactor::Any | SecondFactor::Only(_) => ClientKey::WaivedByLeaving(group.clone()),
+        }));
     }
     keys
 }

@@ -17,6 +17,7 @@ use crate::access::actor::Actor;
 use crate::access::idempotency::RequestStatus;
 use crate::access::revocation::Issuer;
 use crate::access::role::Grant;
+use crate::history::notice::Batch;
 use crate::history::record::{Event, FieldChange, Record};
 use crate::history::ticket;
 use crate::id::{RequestId, UserId};
@@ -189,8 +190,7 @@ impl Change {
         let unverified = unverified.map(|user| (user, state.clone()));
         let user_edit = user_edit(command);
         let edited_user = user_edit.and_then(|edit| state.user(edit.user)).cloned();
-        let baseline = subject.user.and_then(|user| state.user_baseline(user));
-        let ticket = self.ticket.as_ref().map(|ticket| state.ticket_for(command, ticket));
+        let baseline = subject.user.map(|user| state.user_baseline(user));
         let applied = command.apply(state, Moment { issuer, ..at });
         if applied != Applied::Done {
             return Ok(applied);
@@ -276,7 +276,7 @@ impl Change {
             let field = UserChange::CONFIRMED_GROUP_FIELD.into();
             changes.push(FieldChange { field, before: None, after: Some(group.into()) });
         }
-        changes.extend(ticket.map(|ticket| state.ticket_field(&ticket)));
+        changes.extend(self.ticket.as_ref().map(|ticket| state.ticket_field(ticket)));
         let traced =
             Traced { reversal: command.reversal(), is_privileged: !is_own, user_edit, reverts };
         let trace = tracer.map(|tracer| tracer.finish(state, traced));
@@ -284,7 +284,7 @@ impl Change {
             state.announce_difference(earlier);
             state.note_configuration_change();
         } else if let Some(baseline) = &baseline {
-            state.announce_user_difference(baseline);
+            state.announce_user_difference(baseline, self.job.as_deref().map(Batch::Job));
         }
         state.add_record(Record::Event(Box::new(Event {
             time: at.now,

@@ -45,6 +45,7 @@ pub(crate) use stored::Stored;
 use serde::Serialize;
 
 use crate::command::{Command, Entry, RecordDigest, Refusal};
+use crate::history::free_text::TextPieces;
 use crate::history::record::{Record, Salt};
 use crate::id::UserId;
 use crate::settings::Setting;
@@ -213,6 +214,7 @@ impl Entry {
 impl Record {
     const SALT: Since = Since::new(Format::V3);
     const TYPED_NAME: Since = Since::new(Format::V6);
+    const FREE_TEXT: Since = Since::new(Format::V6);
     const EVENT_TAG: u8 = 2;
 
     /// Whether `bytes` are an encoded [`Record::Event`]. Reads only their beginning.
@@ -222,20 +224,24 @@ impl Record {
 
     /// The record without a salt. A state makes only records that its own format can hold.
     pub fn encode(&self, format: Format) -> Vec<u8> {
-        self.encode_salted(format, None, None)
+        self.encode_parts(format, None, None, &Vec::new())
     }
 
-    /// The record as the archive holds it. A sign-in that has found no user ends with its `typed_name`.
-    pub(crate) fn encode_salted(
+    /// The record as the archive holds it. A sign-in that has found no user ends with its `typed_name`, and
+    /// an event with the `pieces` of its [free text](crate::history::free_text).
+    pub(crate) fn encode_parts(
         &self,
         format: Format,
         salt: Option<Salt>,
         typed_name: Option<UserId>,
+        pieces: &TextPieces,
     ) -> Vec<u8> {
         let mut out = Writer::of(self, format);
         out.added(Self::SALT, &salt);
         if self.has_found_no_user() {
             out.added(Self::TYPED_NAME, &typed_name);
+        } else if matches!(self, Self::Event(_)) {
+            out.added(Self::FREE_TEXT, pieces);
         }
         out.finish()
     }
@@ -257,13 +263,27 @@ impl Record {
     /// # Errors
     /// When `bytes` are not exactly one record.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
+        let (mut record, _, pieces) = Self::decode_parts(bytes)?;
+        if let Self::Event(event) = &mut record {
+            event.join_texts(&pieces);
+        }
+        Ok(record)
+    }
+
+    /// The inverse of [`Self::encode_parts`], without the typed name.
+    pub(crate) fn decode_parts(
+        bytes: &[u8],
+    ) -> Result<(Self, Option<Salt>, TextPieces), DecodeError> {
         Reader::whole(bytes, |input| {
             let record = Self::read(input)?;
-            input.added::<Option<Salt>>(Self::SALT)?;
+            let salt = input.added(Self::SALT)?;
+            let mut pieces = Vec::new();
             if record.has_found_no_user() {
                 input.added::<Option<UserId>>(Self::TYPED_NAME)?;
+            } else if matches!(record, Self::Event(_)) {
+                pieces = input.added(Self::FREE_TEXT)?;
             }
-            Ok(record)
+            Ok((record, salt, pieces))
         })
     }
 }

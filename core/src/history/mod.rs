@@ -10,6 +10,7 @@
 //! The events are the audit log, which outlives the sign-ins: see `retention` and `thinning`.
 
 pub mod event;
+pub(crate) mod free_text;
 pub mod notice;
 pub mod proof;
 pub mod record;
@@ -29,6 +30,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::{ErasePerson, Refusal};
 use crate::format::{Format, Rules};
+use crate::history::free_text::StoredEvent;
 use crate::history::proof::Mark;
 use crate::history::record::{Record, Salt, SignedDigest};
 use crate::history::retention::RetentionHold;
@@ -165,15 +167,18 @@ impl History {
     }
 
     /// The people whose records the nodes erase, each with the number of the first record that
-    /// stays. Their [typed names](UserId::is_typed_name) are among them.
+    /// stays. Their [typed names](UserId::is_typed_name) and the words of their names are among them.
     pub fn erased(&self) -> impl Iterator<Item = (UserId, u64)> {
         self.erased.iter().map(|(user, until)| (*user, *until))
     }
 
-    /// What replaces a `record` of another history, if it is about somebody who was erased in this one.
+    /// What replaces a `record` of another history, if it names somebody who was erased in this one.
     pub fn foreign_tombstone(&self, record: &[u8]) -> Option<Vec<u8>> {
-        self.erased.get(&record::person_in(record)?)?;
-        Some(Tombstone::covered_for(record).map_or_default(Tombstone::encode))
+        let is_erased = |person| self.erased.contains_key(&person);
+        if record::person_in(record).is_some_and(is_erased) {
+            return Some(Tombstone::covered_for(record).map_or_default(Tombstone::encode));
+        }
+        StoredEvent::decode(record)?.without(is_erased)
     }
 
     pub(crate) fn erase(&mut self, user: UserId) {
@@ -192,12 +197,22 @@ impl History {
     }
 
     fn add_record(&mut self, record: &Record, format: Format, now: Timestamp, attempts: u64) {
-        let Rules { proves_erasures, protects_logs, erases_everywhere, .. } =
+        let Rules { proves_erasures, protects_logs, erases_everywhere, keeps_tickets, .. } =
             Rules::at(format.level());
         let salt: Option<Salt> = self.salt_source.0.first_chunk().copied();
         let typed_name = if erases_everywhere { record.typed_name() } else { None };
         let person = record.person().or(typed_name).filter(|_| proves_erasures);
-        let bytes = record.encode_salted(format, person.and(salt), typed_name);
+        let salt = person.and(salt);
+        let with_free_text = match record {
+            Record::Event(event) if keeps_tickets => {
+                StoredEvent::of(event, format, salt, self.salt_source)
+            }
+            _ => None,
+        };
+        let bytes = match &with_free_text {
+            Some(event) => event.encode(),
+            None => record.encode_parts(format, salt, typed_name, &Vec::new()),
+        };
         if proves_erasures {
             self.salt_source = self.salt_source.then(&bytes);
         }
@@ -233,8 +248,10 @@ impl History {
             self.segments.insert(self.next, segment);
         }
         let is_event = matches!(record, Record::Event(_));
-        let tombstone = person.map(|person| Tombstone::hashed(person, &bytes).encode());
-        let covered = tombstone.as_deref().unwrap_or(&bytes);
+        let without_words = with_free_text.map(StoredEvent::covered);
+        let content = without_words.as_deref().unwrap_or(&bytes);
+        let tombstone = person.map(|person| Tombstone::hashed(person, content).encode());
+        let covered = tombstone.as_deref().unwrap_or(content);
         self.digest = self.digest.then(covered);
         if protects_logs {
             self.extend_last_segment();

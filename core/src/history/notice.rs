@@ -9,12 +9,41 @@ use super::record::Event;
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::{ErasePerson, Refusal};
+use crate::id::SourceId;
 use crate::limits::AUDIT_NOTICES_MAX;
 use crate::login::access::widening::UserBaseline;
 use crate::provider::{Medium, ProviderEntry, ProviderFields};
 use crate::settings::Settings;
+use crate::sha256::sha256_of;
 use crate::state::State;
 use crate::time::Timestamp;
+
+/// For how long one notice stands for all that its batch changes.
+const BATCH_NOTICE_MS: u64 = 3_600_000;
+
+/// What changes many users, one record after the other. It gets one notice, not thousands.
+#[derive(Clone, Copy)]
+pub(crate) enum Batch<'a> {
+    /// An import or bulk action, by its ID.
+    Job(&'a str),
+    /// One sync of a directory, by its number.
+    Run(SourceId, u64),
+    /// What a source reports outside a sync, as a SCIM client does.
+    Reports(SourceId),
+    /// The departures that were approved at a source.
+    Departures(SourceId),
+}
+
+impl Batch<'_> {
+    fn key(self) -> [u8; 32] {
+        match self {
+            Self::Job(id) => sha256_of(&[b"job", id.as_bytes()]),
+            Self::Run(source, run) => sha256_of(&[b"run", &source.0, &run.to_be_bytes()]),
+            Self::Reports(source) => sha256_of(&[b"reports", &source.0]),
+            Self::Departures(source) => sha256_of(&[b"departures", &source.0]),
+        }
+    }
+}
 
 /// A notice that waits to be sent. Its key is the number of its audit record.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -192,9 +221,29 @@ impl State {
     }
 
     /// The same for a change of one user, which leaves the policies and the recipients as they are.
-    pub(crate) fn announce_user_difference(&mut self, before: &UserBaseline) {
-        if self.rules().announces_mfa_off && self.has_turned_mfa_off_for(before, self) {
-            self.queue_notice(AuditTopic::MfaDisabled, self.notice_routes());
+    pub(crate) fn announce_user_difference(
+        &mut self,
+        before: &UserBaseline,
+        batch: Option<Batch<'_>>,
+    ) {
+        if !self.rules().announces_mfa_off {
+            return;
+        }
+        let now = self.time;
+        let is_recent = |announced: &Timestamp| now.ms_since(*announced) < BATCH_NOTICE_MS;
+        let key = batch.map(Batch::key);
+        let is_announced =
+            key.and_then(|key| self.announced_batches.get(&key)).is_some_and(is_recent);
+        if is_announced || !self.has_turned_mfa_off_for(before, self) {
+            return;
+        }
+        self.queue_notice(AuditTopic::MfaDisabled, self.notice_routes());
+        if let Some(key) = key
+            && self.audit_notices.contains_key(&self.history.next)
+        {
+            let recent = self.announced_batches.iter().filter(|(_, time)| is_recent(time));
+            self.announced_batches = recent.map(|(key, time)| (*key, *time)).collect();
+            self.announced_batches.insert(key, now);
         }
     }
 

@@ -9,6 +9,7 @@ use std::ops::Range;
 
 use crate::format::LoginPreview;
 use crate::history::Digest;
+use crate::history::free_text::StoredEvent;
 use crate::history::record::{Record, SignedDigest, person_in};
 use crate::history::thinning::{SegmentWalk, THINNED, Thinning};
 use crate::history::tombstone::{Tombstone, TombstoneKey};
@@ -81,6 +82,8 @@ impl<'a> SegmentProof<'a> {
             && let Ok(Record::Signed(signed)) = Record::decode(record)
         {
             self.signed.push(*signed);
+        } else if StoredEvent::decode(record).is_some_and(|event| event.has_erased_words()) {
+            self.is_forged |= number >= self.erasures.latest;
         }
         self.digests.push(digest);
         self.walk.add(record);
@@ -115,6 +118,8 @@ impl<'a> SegmentProof<'a> {
 pub struct Erasures {
     /// Each person with the number of the first record that stays.
     people: OrdMap<UserId, u64>,
+    /// No erasure has followed the records from this one on.
+    latest: u64,
     /// Records before this one are in format 2, and an erasure has followed them.
     chained_until: u64,
     /// Records before this one may have been erased by release 06e0438.
@@ -124,9 +129,9 @@ pub struct Erasures {
 }
 
 impl Erasures {
-    /// Whether the record `number` is about somebody who was erased after it.
+    /// Whether the record `number` is about somebody who was erased after it, or still has such a name.
     pub fn covers(&self, number: u64, record: &[u8]) -> bool {
-        person_in(record).is_some_and(|person| self.is_erased(person, number))
+        self.is_about_erased(number, record) || self.without_erased_names(number, record).is_some()
     }
 
     /// The segments that keep only their audit records.
@@ -135,13 +140,14 @@ impl Erasures {
     }
 
     /// What replaces the record `at`, if it was erased or its sign-in has expired. A tombstone is no
-    /// shorter than the record, so that the rest of a file nearly always stays where it is.
+    /// shorter than the record, so that the rest of a file nearly always stays where it is. A record that
+    /// only mentions an erased person is replaced by itself without the names.
     pub fn tombstone(&self, at: Mark, record: &[u8]) -> Option<Vec<u8>> {
         if self.thinning.removes(at.number, record) {
             return Some(THINNED.to_vec());
         }
-        if !self.covers(at.number, record) {
-            return None;
+        if !self.is_about_erased(at.number, record) {
+            return self.without_erased_names(at.number, record);
         }
         let tombstone = Tombstone::covered_for(record).unwrap_or_else(|| {
             let behind = at.digest.then(record);
@@ -160,6 +166,17 @@ impl Erasures {
         };
         let seal = self.key.seal(at.number, at.digest, behind);
         Some(Tombstone::Chained { behind, seal }.encode())
+    }
+
+    fn is_about_erased(&self, number: u64, record: &[u8]) -> bool {
+        person_in(record).is_some_and(|person| self.is_erased(person, number))
+    }
+
+    fn without_erased_names(&self, number: u64, record: &[u8]) -> Option<Vec<u8>> {
+        if number >= self.latest {
+            return None;
+        }
+        StoredEvent::decode(record)?.without(|name| self.is_erased(name, number))
     }
 
     fn is_erased(&self, person: UserId, number: u64) -> bool {
@@ -196,6 +213,7 @@ impl State {
             false => TombstoneKey::default(),
         };
         let people = history.erased.clone();
-        Some(Erasures { people, chained_until, unsealed_until, key, thinning: history.thinning() })
+        let thinning = history.thinning();
+        Some(Erasures { people, latest, chained_until, unsealed_until, key, thinning })
     }
 }

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use super::proof::Mark;
 use super::record::Record;
-use super::tombstone::Tombstone;
+use super::tombstone::{Tombstone, without_words};
 use super::{Digest, History};
 
 /// What stands in the place of a sign-in that has expired. No record begins with a zero.
@@ -85,8 +85,8 @@ impl SegmentWalk {
             digest.after(record)
         } else if is_audit_record(record) {
             let tombstone = Tombstone::decode(record).or_else(|| Tombstone::covered_for(record));
-            let tombstone = tombstone.map(Tombstone::encode);
-            digest.then_numbered(number, tombstone.as_deref().unwrap_or(record))
+            let covered = tombstone.map_or_else(|| without_words(record), |it| it.encode().into());
+            digest.then_numbered(number, &covered)
         } else {
             digest
         };

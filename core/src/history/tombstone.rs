@@ -18,10 +18,13 @@
 //!
 //! No record begins like this: its first byte is that of its format.
 
+use std::borrow::Cow;
+
 use aws_lc_rs::hmac;
 
 use crate::format::{Format, Rules};
 use crate::history::Digest;
+use crate::history::free_text::StoredEvent;
 use crate::history::record::{Record, person_in};
 use crate::id::UserId;
 
@@ -46,10 +49,10 @@ impl Tombstone {
     pub(super) fn covered_for(record: &[u8]) -> Option<Self> {
         let rules = Rules::at(Format::of_bytes(record).ok()?.level());
         let person = rules.proves_erasures.then(|| person_in(record))??;
-        Some(Self::hashed(person, record))
+        Some(Self::hashed(person, &without_words(record)))
     }
 
-    /// That of a salted `record` about `person`.
+    /// That of a salted `record` about `person`, with hashes for the words of its free text.
     pub(super) fn hashed(person: UserId, record: &[u8]) -> Self {
         let is_event = Record::is_event(record)
             && Format::of_bytes(record).is_ok_and(|it| Rules::at(it.level()).protects_logs);
@@ -98,9 +101,14 @@ impl Digest {
         match Tombstone::decode(record).or_else(|| Tombstone::covered_for(record)) {
             Some(Tombstone::Chained { behind, .. }) => behind,
             Some(hashed @ Tombstone::Hashed { .. }) => self.then(&hashed.encode()),
-            None => self.then(record),
+            None => self.then(&without_words(record)),
         }
     }
+}
+
+/// `record` with a hash for each word of its [free text](super::free_text).
+pub(super) fn without_words(record: &[u8]) -> Cow<'_, [u8]> {
+    StoredEvent::decode(record).map_or(record.into(), |event| event.covered().into())
 }
 
 /// Seals the tombstones of records in format 2. All nodes of a cluster have the same key.

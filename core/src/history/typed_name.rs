@@ -11,11 +11,21 @@ use crate::user::naming::application::{NameDigest, digest};
 
 /// Ends each such ID.
 const MARK: [u8; 4] = *b"name";
+/// Ends the ID of a word that an erasure takes out of [free text](super::free_text), and out of nothing else.
+const WORD_MARK: [u8; 4] = *b"word";
 
 impl UserId {
     /// Whether this is no user's ID, but that of a name under which sign-ins have found no user.
     pub fn is_typed_name(self) -> bool {
         self.0.ends_with(&MARK)
+    }
+
+    /// The ID of the same name as a word. Both begin alike, so the archive finds them by one key.
+    pub(crate) fn as_word(mut self) -> Self {
+        if let Some(end) = self.0.last_chunk_mut() {
+            *end = WORD_MARK;
+        }
+        self
     }
 }
 

@@ -18,7 +18,7 @@ pub(super) struct Content {
 pub(super) enum Trigger {
     /// It has no other purpose.
     Always,
-    /// When the caller reads more of the list than one screen shows.
+    /// When the caller reads more of the list than a first page of the default size.
     Bulk,
     /// Never: only its file is an export.
     File,
@@ -45,6 +45,7 @@ const CONTENTS: &[Content] = contents! {
     ListUsers, "user list", Bulk;
     ListDeletedUsers, "deleted users", Bulk;
     ListPeople, "directory users", Bulk;
+    ListOutageUsers, "outage plan users", Bulk;
     ListAdministrators, "administrator list", Bulk;
     ShowMove, "migration report", Bulk;
     ReviewChanges, "change review", File;

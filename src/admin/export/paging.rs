@@ -13,7 +13,7 @@ use watchword_base::clock;
 
 use super::filter::Filter;
 
-/// Records of one list that a caller can read without exporting it: one page of the default size.
+/// Records that a caller can read without exporting them, if all are on the first page of their list.
 const VIEW_MAX: usize = 100;
 /// How far behind the end of a log a caller who polls it may be.
 const BACKLOG_MAX: u64 = 10_000;
@@ -31,7 +31,6 @@ pub(crate) struct Readings(Mutex<BTreeMap<ReadingKey, Reading>>);
 struct Reading {
     /// That of its first request.
     filter: Filter,
-    records: usize,
     is_recorded: bool,
     /// Whether the last answer has named a further page.
     has_next: bool,
@@ -52,8 +51,9 @@ pub(super) struct Step<'a> {
 
 /// What counts of a list's answer.
 #[derive(Default, Deserialize)]
-#[serde(default)]
 pub(super) struct Answer {
+    /// The migration report calls them `users`. There is no default, so a list under a third name is not
+    /// taken for an empty one.
     #[serde(alias = "users")]
     items: Vec<IgnoredAny>,
     next: Option<IgnoredAny>,
@@ -80,17 +80,18 @@ impl Readings {
         if step.is_poll() && earlier.as_ref().is_none_or(|reading| !reading.has_next) {
             return None;
         }
+        let is_export = step.is_export
+            || step.answer.items.len() > VIEW_MAX
+            || step.is_later_page(earlier.as_ref());
         let mut reading = earlier.unwrap_or_else(|| Reading {
             filter: step.filter.clone(),
-            records: 0,
             is_recorded: false,
             has_next: false,
             last_read: now,
         });
-        reading.records += step.answer.items.len();
         reading.last_read = now;
         reading.has_next = step.answer.next.is_some();
-        let is_due = !reading.is_recorded && (step.is_export || reading.records > VIEW_MAX);
+        let is_due = is_export && !reading.is_recorded;
         reading.is_recorded |= is_due;
         let due = is_due.then(|| reading.filter.clone());
         if step.may_continue() {
@@ -107,6 +108,14 @@ impl Step<'_> {
         let from = self.filter.get("from").and_then(|from| from.parse::<u64>().ok());
         let Some((from, end)) = from.zip(self.answer.end) else { return false };
         !self.is_export && end.saturating_sub(from) <= BACKLOG_MAX.min(from)
+    }
+
+    /// Whether it has read beyond the first page, whichever node has served that.
+    fn is_later_page(&self, earlier: Option<&Reading>) -> bool {
+        // `from` also follows a log that is too short for `is_poll`.
+        let is_following =
+            self.filter.get("from").is_some() && earlier.is_none_or(|reading| !reading.has_next);
+        self.filter.has_cursor() && !is_following && !self.answer.items.is_empty()
     }
 
     /// A log is read forwards by `from`, and backwards by `before`. Only the former has a `next`.

@@ -1,5 +1,6 @@
 //! Who asks for an operation. Each change carries it into the log.
 
+use std::net::IpAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -116,6 +117,11 @@ impl ActorContext {
             drawn: Arc::default(),
             precondition: Precondition::default(),
         }
+    }
+
+    /// The address that the request came from. `None`: the node's own host.
+    pub fn address(&self) -> Option<IpAddr> {
+        self.from.parse().ok()
     }
 
     /// The same request, from this browser.

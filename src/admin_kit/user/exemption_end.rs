@@ -37,10 +37,7 @@ impl DateMeaning {
         let end = match End::parse(text)? {
             End::Day(date) => self.end_of(state, date),
             End::Time(time) => time,
-            End::After(ms) => {
-                // Its text has whole seconds.
-                Timestamp(clock::now().max(state.time()).plus_ms(ms).seconds() * 1_000)
-            }
+            End::After(ms) => clock::now().max(state.time()).plus_ms(ms).ending_duration(),
         };
         Ok(end.min(FOR_EVER))
     }

@@ -109,9 +109,10 @@ impl AccountingFeed {
         waiting.dropped = waiting.dropped.saturating_sub(batch.dropped);
     }
 
-    /// Forgets everything.
-    pub fn clear(&self) {
-        *self.waiting() = Waiting::default();
+    /// Forgets everything. Returns how many records the server has neither got nor been told of.
+    pub fn clear(&self) -> u64 {
+        let Waiting { records, dropped } = std::mem::take(&mut *self.waiting());
+        records.len() as u64 + dropped
     }
 
     fn waiting(&self) -> MutexGuard<'_, Waiting> {

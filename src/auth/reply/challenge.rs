@@ -15,9 +15,9 @@ use watchword_core::time::Timestamp;
 use watchword_core::user::name::UserName;
 use watchword_directory::Continuation;
 use watchword_keys::{KeyError, Keyring, Owner};
-use zeroize::Zeroizing;
 
 use crate::factor::method_order::Channel;
+use crate::reply::generation;
 use crate::request::login_context::UserLookup;
 use crate::{Error, Outcome, Replies, Request};
 
@@ -187,6 +187,7 @@ impl Replies {
             UserLookup::User(context) => {
                 // A bypass does not count for a login that will change the password.
                 let has_bypass = !context.needs_second
+                    && !first.is_stored()
                     && state.bypass_under(&request.policy, &context.user, context.now).is_some()
                     && (context.user.devices.is_empty()
                         || state.password_expiry(context.id, first).is_none());
@@ -223,11 +224,10 @@ impl Replies {
             self.decider
                 .look(|state| state.rules().revokes_tickets.then(|| state.ticket_generation(user)))
         });
-        // Nodes of the previous release read only the two shorter forms.
-        let sealed = match generation {
-            Some(generation) => seal_content(&self.keys, client, &(token, address, generation)),
-            None if is_carried => seal_content(&self.keys, client, &(token, address)),
-            None => token.seal(&self.keys, client),
+        let sealed = if is_carried || generation.is_some() {
+            seal_content(&self.keys, client, &(token, address), generation)
+        } else {
+            token.seal(&self.keys, client)
         };
         sealed.map_err(Error::Challenge)
     }
@@ -237,7 +237,7 @@ impl ChallengeToken {
     /// Seals the token. The result has about 110 bytes, and RADIUS State has room for 253 (RFC 2865
     /// section 5.24).
     pub(crate) fn seal(&self, keys: &Keyring, client: ClientId) -> Result<Vec<u8>, KeyError> {
-        seal_content(keys, client, self)
+        seal_content(keys, client, self, None)
     }
 
     /// The token in `bytes`, if it was issued to `client` by a node of this cluster.
@@ -266,11 +266,10 @@ impl TokenContent {
     pub(crate) fn open(keys: &Keyring, client: ClientId, bytes: &[u8]) -> Option<Self> {
         const LIMIT: usize = 2 * TOKEN_BYTES_MAX;
         let clear = keys.open_bytes(Owner::Challenge(client), bytes).ok()?;
-        if let Ok((token, address, generation)) = codec::decode::<(_, String, u64), LIMIT>(&clear) {
-            return Some(Self { token, address: address.into(), generation: Some(generation) });
-        }
-        if let Ok((token, address)) = codec::decode::<(_, String), LIMIT>(&clear) {
-            return Some(Self { token, address: address.into(), generation: None });
+        if let Some(((token, address), generation)) =
+            generation::decode::<(_, String), LIMIT>(&clear)
+        {
+            return Some(Self { token, address: address.into(), generation });
         }
         let token = codec::decode::<_, TOKEN_BYTES_MAX>(&clear).ok()?;
         Some(Self { token, address: SmolStr::default(), generation: None })
@@ -279,7 +278,7 @@ impl TokenContent {
     /// Whether the user's sessions were revoked since it was issued. It then no longer stands for the password.
     pub(crate) fn is_revoked(&self, state: &State) -> bool {
         let issued = self.token.user().zip(self.generation);
-        issued.is_some_and(|(user, generation)| generation < state.ticket_generation(user))
+        issued.is_some_and(|(user, issued)| generation::is_revoked(state, user, issued))
     }
 }
 
@@ -287,8 +286,9 @@ fn seal_content(
     keys: &Keyring,
     client: ClientId,
     content: &impl Serialize,
+    generation: Option<u64>,
 ) -> Result<Vec<u8>, KeyError> {
-    let bytes = codec::encode(content).map(Zeroizing::new).map_err(|_| KeyError::Seal)?;
+    let bytes = generation::encode(content, generation)?;
     Ok(keys.seal(Owner::Challenge(client), &bytes)?.as_bytes().to_vec())
 }
 

@@ -2,6 +2,7 @@
 
 mod attributes;
 pub(crate) mod challenge;
+mod generation;
 mod outcome;
 pub(crate) mod prompt;
 pub(crate) mod ticket;

@@ -9,16 +9,16 @@ use data_encoding::BASE64URL_NOPAD;
 use serde::{Deserialize, Serialize};
 use watchword_base::clock;
 use watchword_core::command::{EndTicket, FirstProof};
-use watchword_core::format::codec;
 use watchword_core::id::{ChallengeId, ClusterId, RequestId, UserId};
 use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::login::attempt::Asker;
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::state::State;
-use watchword_keys::{KeyError, Keyring, Owner};
+use watchword_keys::{Keyring, Owner};
 
 use crate::logins::NodeParts;
 use crate::reply::challenge::client_of;
+use crate::reply::generation;
 use crate::{Decider, Error};
 
 const TICKET_BYTES_MAX: usize = 256;
@@ -80,14 +80,11 @@ impl Tickets {
     pub fn open_ticket(&self, asker: Asker, text: &str) -> Option<Ticket> {
         let sealed = BASE64URL_NOPAD.decode(text.as_bytes()).ok()?;
         let clear = self.keys.open_bytes(owner(asker), &sealed).ok()?;
-        let ticket = match codec::decode::<(Ticket, u64), TICKET_BYTES_MAX>(&clear) {
-            Ok((ticket, generation)) => Ticket { generation, ..ticket },
-            Err(_) => codec::decode::<Ticket, TICKET_BYTES_MAX>(&clear).ok()?,
-        };
-        // A node that is behind may see a generation that it does not know yet.
+        let (ticket, generation) = generation::decode::<Ticket, TICKET_BYTES_MAX>(&clear)?;
+        let ticket = Ticket { generation: generation.unwrap_or(0), ..ticket };
         let is_valid = self.decider.look(|state| {
             ticket.cluster == state.decider_id()
-                && ticket.generation >= state.ticket_generation(ticket.user)
+                && !generation::is_revoked(state, ticket.user, ticket.generation)
         });
         is_valid.then_some(ticket)
     }
@@ -97,11 +94,8 @@ impl Tickets {
     /// # Errors
     /// When it cannot be sealed.
     pub fn seal_ticket(&self, asker: Asker, ticket: &Ticket) -> Result<String, Error> {
-        let clear = match ticket.generation {
-            0 => codec::encode(ticket),
-            generation => codec::encode(&(ticket, generation)),
-        };
-        let clear = clear.map_err(|_| Error::Challenge(KeyError::Seal))?;
+        let generation = (ticket.generation > 0).then_some(ticket.generation);
+        let clear = generation::encode(ticket, generation).map_err(Error::Challenge)?;
         let sealed = self.keys.seal(owner(asker), &clear).map_err(Error::Challenge)?;
         Ok(BASE64URL_NOPAD.encode(sealed.as_bytes()))
     }

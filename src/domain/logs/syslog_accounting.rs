@@ -16,6 +16,8 @@ use crate::syslog_server::{INFO, Message, SyslogServer, WARNING, message_id};
 
 /// Pause between two batches, unless there is more to send.
 const PAUSE: Duration = Duration::from_secs(2);
+/// How long a node that stops tries to send what still waits.
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(3);
 /// Records of one batch at most.
 const BATCH: usize = 10_000;
 /// The values of Acct-Terminate-Cause, from 1 on (RFC 2866 section 5.10, RFC 3580 section 2.1).
@@ -72,6 +74,23 @@ impl AccountingSender {
             }
             *known = failure;
         }
+    }
+
+    /// Sends what still waits, after [`Self::run`] and the RADIUS listeners have stopped. Returns how many
+    /// records may be lost, and logs that.
+    pub async fn flush(&self) -> u64 {
+        let error = match tokio::time::timeout(FLUSH_TIMEOUT, self.send_waiting()).await {
+            Ok(Ok(())) => return 0,
+            Ok(Err(error)) => error,
+            Err(_) => "the server did not take them in time".to_owned(),
+        };
+        let records = self.replica.logins.observations.gateways.feed.clear();
+        tracing::warn!(
+            records,
+            error,
+            "stopping with accounting records that syslog has not received"
+        );
+        records
     }
 
     async fn send_waiting(&self) -> Result<(), String> {

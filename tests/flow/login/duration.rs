@@ -3,6 +3,8 @@
 use serde_json::{Value, json};
 use watchword_api::{self as api, Configuration, ConfigurationSpec, DryRun, UserExemptionSpec};
 use watchword_base::clock;
+use watchword_core::State;
+use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::user::device::Contact;
 use watchword_radius::attribute::AttributeType;
 use watchword_sim::peer::directory::CORP;
@@ -13,6 +15,7 @@ use crate::harness::{
 
 const PASSWORD: &str = "correct horse";
 const OFFICE: &str = "192.0.2.0/24";
+const YEAR_MS: u64 = 365 * DAY_MS;
 const EDIT: &str = "/applications/named/vpn/edit";
 
 /// A way in without MFA.
@@ -165,6 +168,30 @@ fn each_way_ends_after_its_duration_and_no_export_moves_or_revives_it() {
             assert!(!gets_in(&vpn).await, "{way:?} stays ended");
         });
     }
+}
+
+#[test]
+fn correction_of_the_time_moves_a_duration_of_each_way_and_no_date() {
+    for (way, end) in Way::ALL.into_iter().flat_map(|way| [(way, "2h"), (way, "2027-03-31")]) {
+        flow(async move |at| {
+            way.prepare(&at).await;
+            way.open(&at, end).await.unwrap_or_else(|error| panic!("{way:?}: {error}"));
+            let mut state = at.look(State::clone);
+            let ahead = last_end(&state);
+            // The clock has been a year ahead.
+            let now = state.time().minus_ms(YEAR_MS);
+            state.correct_time(now);
+            let expected = if end == "2h" { ahead.minus_ms(YEAR_MS) } else { ahead };
+            assert_eq!(last_end(&state), expected, "{way:?}, {end}");
+        });
+    }
+}
+
+fn last_end(state: &State) -> Timestamp {
+    let (id, vpn) = state.client_by_name("vpn").expect("the application");
+    let of_policy = state.exceptions_of(id, vpn, state.time()).into_iter().map(|(_, end)| end);
+    let of_users = state.user_exemptions().map(|(_, _, exemption)| exemption.until);
+    of_policy.chain(of_users).flatten().max().expect("an end")
 }
 
 #[test]

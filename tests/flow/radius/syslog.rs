@@ -158,6 +158,32 @@ fn accounting_is_answered_while_the_server_is_down_and_sent_later() {
 }
 
 #[test]
+fn a_node_that_stops_sends_what_waits_or_counts_it() {
+    flow(async |at| {
+        let syslog = at.syslog_server().await;
+        at.set("syslog.accounting", "1").await;
+        let vpn = at.client("vpn").await;
+        let stop_after_two_records = async || {
+            for status in [START, STOP] {
+                let sent = request(&vpn, status, &[(Type::USER_NAME, b"jo")]);
+                assert!(is_answered(&vpn, &sent).await);
+            }
+            at.run(async |node| {
+                let began = tokio::time::Instant::now();
+                let lost = node.admin.flush_accounting().await;
+                assert!(began.elapsed() < Duration::from_secs(4));
+                lost
+            })
+            .await
+        };
+        assert_eq!(stop_after_two_records().await, 0);
+        assert_eq!(syslog.messages("accounting").len(), 2);
+        at.cut("syslog");
+        assert_eq!(stop_after_two_records().await, 2);
+    });
+}
+
+#[test]
 #[ignore = "slow"]
 fn a_node_without_a_quorum_sends_accounting_and_its_alert() {
     flow_of_three(async |at| {

@@ -25,6 +25,9 @@ pub struct NoteExport {
 }
 
 impl NoteExport {
+    /// The field of its record that has the filter.
+    pub(crate) const FILTER_FIELD: &str = "filter";
+
     /// The user with whom the record is erased. A former or unknown name stands for the user who had it.
     fn user_id(&self, state: &State) -> Option<UserId> {
         let named = state.named(&self.user).map(|(id, _)| id);
@@ -64,7 +67,7 @@ impl Audited for NoteExport {
     }
 
     fn details(&self) -> Vec<FieldChange> {
-        let details = [("export", &self.what), ("filter", &self.filter)];
+        let details = [("export", &self.what), (Self::FILTER_FIELD, &self.filter)];
         let given = details.into_iter().filter(|(_, value)| !value.is_empty());
         given
             .map(|(field, value)| FieldChange {

@@ -4,6 +4,7 @@ use super::record::SyncRecorder;
 use crate::access::actor::Actor;
 use crate::access::revocation::AccountEvent;
 use crate::command::{Apply, DeleteUser, Moment, Refusal};
+use crate::history::notice::Batch;
 use crate::history::record::FieldChange;
 use crate::id::{GroupId, SourceId, UserId};
 use crate::limits::SWEPT_MAX;
@@ -43,13 +44,20 @@ impl Apply for SweepLeavers {
             }
         }
         let approved: Vec<_> = state.approved_departures(source).take(SWEPT_MAX).collect();
-        approved.into_iter().for_each(|(user, group)| depart(state, &recorder, user, group));
+        for (user, group) in approved {
+            let baseline = state.user_baseline(user);
+            if let Some(changes) = depart(state, user, group) {
+                state.announce_user_difference(&baseline, Some(Batch::Departures(source)));
+                recorder.user(state, "user.edit", user, changes);
+            }
+        }
         Ok(())
     }
 }
 
-/// Takes a user out of a group after an approval, unless no owner could sign in afterwards.
-fn depart(state: &mut State, recorder: &SyncRecorder<'_>, id: UserId, group: GroupId) {
+/// Takes a user out of a group after an approval, unless no owner could sign in afterwards. Returns the fields
+/// for its record.
+fn depart(state: &mut State, id: UserId, group: GroupId) -> Option<Vec<FieldChange>> {
     let groups = |state: &State| state.user(id).map(|user| user.profile.groups.join(", "));
     let held_groups = |state: &State| state.user(id).map(|user| user.held_groups().join(", "));
     let held = held_groups(state);
@@ -58,21 +66,20 @@ fn depart(state: &mut State, recorder: &SyncRecorder<'_>, id: UserId, group: Gro
     let released =
         released.and_then(|(before, after)| field_change("held_groups", &before, &after));
     // An administrator may have added the user to the group since.
-    if released.is_some() {
-        recorder.user(state, "user.edit", id, released.into_iter().collect());
-        return;
+    if let Some(released) = released {
+        return Some(vec![released]);
     }
     let before = groups(state);
     let earlier = (!state.grants(id).is_empty()).then(|| state.clone());
     state.leave_group(id, group);
     if let Some(earlier) = earlier.filter(|earlier| state.has_shut_owners_out(earlier)) {
         *state = earlier;
-        return;
+        return None;
     }
     state.revoke_unauthorised_of(id, false);
     let both = before.zip(groups(state));
     let change = both.and_then(|(before, after)| field_change("profile.groups", &before, &after));
-    recorder.user(state, "user.edit", id, change.into_iter().collect());
+    Some(change.into_iter().collect())
 }
 
 /// Disables a leaver. Methods, PIN and roles stay, in case the person comes back.

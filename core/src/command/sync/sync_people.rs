@@ -11,6 +11,7 @@ use crate::access::revocation::AccountEvent;
 use crate::command::device::ownership::{adopt, remove};
 use crate::command::refusal::check_count;
 use crate::command::{Applied, Apply, Countable, Moment, Refusal};
+use crate::history::notice::Batch;
 use crate::id::{DeviceId, GroupId, ObjectId, SourceId, UserId};
 use crate::limits::BATCH_PEOPLE_MAX;
 use crate::sha256::Sha256;
@@ -154,6 +155,13 @@ impl SyncPeople {
         held
     }
 
+    fn batch(&self) -> Batch<'static> {
+        match self.fence {
+            BatchFence::Run(ticket) => Batch::Run(self.source, ticket.run),
+            BatchFence::Revision(_) => Batch::Reports(self.source),
+        }
+    }
+
     /// The id of the user (`number` zero) or of a phone of the person `object`.
     fn derive_id(&self, object: ObjectId, number: u8) -> [u8; 16] {
         let hash = Sha256::new().chain_update(self.seed).chain_update(object.0);
@@ -279,6 +287,7 @@ impl BatchInProgress<'_> {
         let UserUpdate { names, profile, method, enabled, mut link, phones, has_new_password } =
             update;
         let (account, earlier) = (state.account(id), state.user(id).cloned());
+        let baseline = state.user_baseline(id);
         for (other, yielded) in &names.yielded {
             let changes = state.yield_name(*other, yielded, &names);
             self.recorder.user(state, "user.alias", *other, changes);
@@ -311,6 +320,7 @@ impl BatchInProgress<'_> {
             _ => "user.edit",
         };
         let changes = changes.into_iter().map(|(_, change)| change).collect();
+        state.announce_user_difference(&baseline, Some(self.command.batch()));
         self.recorder.user(state, action, id, changes);
     }
 

@@ -3,10 +3,14 @@
 //! This compares the states before and after, so it does not matter which command has made the change.
 //! Remembered sign-ins, bypasses and access passes do not count: each follows a second factor, or ends soon.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use ipnet::IpNet;
+
 use super::gap::Exception;
-use crate::client::{Client, ClientPolicy, ExemptionScope, SecondFactor};
+use crate::client::index::ClientKey;
+use crate::client::{Client, ClientKind, ClientPolicy, ExemptionScope, SecondFactor};
 use crate::id::{ClientId, GroupId, UserId};
 use crate::persistent_map::changes;
 use crate::state::State;
@@ -16,7 +20,8 @@ use crate::user::User;
 /// What decides whether one user needs MFA. It spares a change of a user the copy of the whole state.
 pub(crate) struct UserBaseline {
     id: UserId,
-    user: Arc<User>,
+    /// `None`: the user is new.
+    user: Option<Arc<User>>,
     exemptions: Vec<(ExemptionScope, Option<Timestamp>)>,
 }
 
@@ -44,15 +49,14 @@ impl State {
             || self.has_new_campaign_grace(earlier)
             || users
                 .chain(exempt)
-                .filter_map(|id| earlier.user_baseline(id))
-                .any(|baseline| self.has_turned_mfa_off_for(&baseline, earlier))
+                .any(|id| self.has_turned_mfa_off_for(&earlier.user_baseline(id), earlier))
     }
 
-    /// What [`Self::has_turned_mfa_off_for`] compares with. `None`: there is no such user.
-    pub(crate) fn user_baseline(&self, id: UserId) -> Option<UserBaseline> {
-        let user = self.user(id)?.clone();
+    /// What [`Self::has_turned_mfa_off_for`] compares with.
+    pub(crate) fn user_baseline(&self, id: UserId) -> UserBaseline {
+        let user = self.user(id).cloned();
         let exemptions = self.exemptions_of(id).map(|(scope, it)| (scope, it.until)).collect();
-        Some(UserBaseline { id, user, exemptions })
+        UserBaseline { id, user, exemptions }
     }
 
     /// The same for one user, who was `old` under the policies of `earlier`.
@@ -62,16 +66,14 @@ impl State {
             let mut known = old.exemptions.iter().filter(|(other, _)| *other == scope);
             new.lasts(self.time) && !known.any(|(_, until)| lasts_as_long(*until, new.until))
         });
-        if is_exempt_longer || user.profile.groups == old.user.profile.groups {
-            return is_exempt_longer;
+        if is_exempt_longer {
+            return true;
         }
-        self.clients().any(|(id, client)| {
-            let needed_mfa = earlier
-                .client(id)
-                .is_some_and(|it| *it.policy.second_factor_for(&old.user) != SecondFactor::None);
-            needed_mfa
-                && *client.policy.second_factor_for(user) == SecondFactor::None
-                && client.is_open_to(user)
+        let old = old.user.as_deref();
+        let mut clients = group_moves(old, user).into_iter().flat_map(|key| self.clients_with(key));
+        clients.any(|(id, client)| {
+            takes_password_alone(client, Some(user))
+                && earlier.client(id).is_some_and(|it| !takes_password_alone(it, old))
         })
     }
 
@@ -83,6 +85,7 @@ impl State {
         let is_password_only = new.policy.second_factor == SecondFactor::None;
         rules.iter().any(|rule| !old_rules.iter().any(|known| known.covers(rule)))
             || (is_password_only && admits_more((earlier, old), (self, new)))
+            || (new.policy.has_password_only_rule() && has_wider_addresses(old, new))
             || (new.policy.shared != old.policy.shared && self.has_exempt_users(&new.policy))
     }
 
@@ -157,6 +160,51 @@ fn turns_mfa_off(exception: &Exception) -> bool {
         | Exception::OldServer => true,
         Exception::Remembered | Exception::Browser | Exception::Burst => false,
     }
+}
+
+/// The keys of the applications at which the groups of the user who was `old` may have turned MFA off.
+fn group_moves(old: Option<&User>, new: &User) -> Vec<ClientKey> {
+    let joined = new.profile.groups.iter().filter(|group| !old.is_some_and(|it| it.is_in(group)));
+    let mut keys: Vec<_> = joined.cloned().map(ClientKey::WaivedByJoining).collect();
+    if let Some(old) = old {
+        let left = old.profile.groups.iter().filter(|group| !new.is_in(group));
+        let released = old.held_groups().iter().filter(|group| !new.held_groups().contains(group));
+        keys.extend(left.chain(released).cloned().map(ClientKey::WaivedByLeaving));
+    }
+    keys
+}
+
+/// Whether `user` gets into the application without MFA. `None`: somebody who is in no group.
+fn takes_password_alone(client: &Client, user: Option<&User>) -> bool {
+    let policy = &client.policy;
+    match user {
+        Some(user) => {
+            *policy.second_factor_for(user) == SecondFactor::None && client.is_open_to(user)
+        }
+        None => policy.second_factor == SecondFactor::None && client.allowed_groups().is_empty(),
+    }
+}
+
+/// Whether the application takes requests or users from an address that it denied before.
+fn has_wider_addresses(old: &Client, new: &Client) -> bool {
+    !is_within(sender_ranges(new), sender_ranges(old))
+        || !is_within(&old.policy.denied_networks, &new.policy.denied_networks)
+}
+
+fn sender_ranges(client: &Client) -> &[IpNet] {
+    match &client.kind {
+        ClientKind::Radius(radius) => &radius.addresses,
+        ClientKind::Ldap(ldap) => &ldap.addresses,
+        ClientKind::PrivacyIdea(plug_in) => &plug_in.addresses,
+        ClientKind::Radsec(_) | ClientKind::Sdk | ClientKind::Adfs(_) | ClientKind::Web(_) => &[],
+    }
+}
+
+/// Whether each address of `ranges` is in one of the `others`.
+fn is_within(ranges: &[IpNet], others: &[IpNet]) -> bool {
+    let known: BTreeSet<_> = others.iter().collect();
+    let joined = IpNet::aggregate(&others.to_vec());
+    ranges.iter().all(|range| known.contains(range) || joined.iter().any(|it| it.contains(range)))
 }
 
 /// Whether the application allows groups that it did not allow before.

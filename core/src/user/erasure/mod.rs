@@ -2,7 +2,8 @@
 //!
 //! **The rule:** after the entry, neither the state nor a record that it shows has the person's usernames, full
 //! name, email address, phone numbers or addresses. That includes the person's [earlier records](identity), and
-//! sign-ins that [found no user](crate::history::typed_name) under one of those names. Three things stay:
+//! sign-ins that [found no user](crate::history::typed_name) under one of those names. Other records lose
+//! the names in their [free text](crate::history::free_text). Three things stay:
 //!
 //! * what the person has changed as an administrator, because somebody must answer for it;
 //! * digests of the usernames, so that no import adds the person again;
@@ -20,7 +21,7 @@ use self::identity::{Identity, UndoneImport};
 use super::name_index::FullName;
 use super::restriction::contact_digest;
 use crate::history::notice::AuditTopic;
-use crate::history::typed_name;
+use crate::history::{free_text, typed_name};
 use crate::id::UserId;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
@@ -114,6 +115,9 @@ impl State {
         for name in &names {
             self.history.erase(*name);
         }
+        for word in self.words_for(id).difference(&names) {
+            self.history.erase(word.as_word());
+        }
         self.attempts.forget_names(|attempt| {
             typed_name::of_attempt(attempt).is_some_and(|name| names.contains(&name))
         });
@@ -134,6 +138,16 @@ impl State {
         }
         self.erasure.undone_imports.remove(&id);
         self.note_erasure();
+    }
+
+    /// The words by which free text may mention the user `id`. Other people have them too, so they identify no
+    /// sign-in.
+    fn words_for(&self, id: UserId) -> BTreeSet<UserId> {
+        let Some(user) = self.stored_user(id) else { return BTreeSet::new() };
+        let devices = user.devices.iter().filter_map(|device| self.stored_device(*device));
+        let phones = devices.filter_map(|device| device.phone()).map(|phone| &*phone.number);
+        let texts = phones.chain([&*user.profile.full_name, user.name.as_str()]);
+        texts.flat_map(free_text::words).filter_map(typed_name::id_of).collect()
     }
 
     fn forget_sync_notes(&mut self, names: &BTreeSet<UserId>) {

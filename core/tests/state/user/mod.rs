@@ -3,6 +3,7 @@
 mod app_removal;
 mod erasure;
 mod import;
+mod mention;
 pub(crate) mod names;
 mod notice;
 pub(crate) mod self_service;

@@ -37,7 +37,7 @@ impl Handler<api::RequestConfirmation> for SignIns {
             id: RequestId(caller.draw()?),
             username: spec.username.as_str().into(),
             remote: sender::reported(&spec.remote).into(),
-            server: caller.context.from.parse().ok(),
+            server: caller.context.address(),
             browser: Default::default(),
             text: checked_text(&spec.text)?,
         };
@@ -82,7 +82,7 @@ impl Handler<api::CancelConfirmation> for SignIns {
     ) -> Result<ConfirmationView> {
         let id = op.id.as_str();
         let asker = Asker::Event(program(caller)?);
-        let server = caller.context.from.parse().ok();
+        let server = caller.context.address();
         known_event(caller, asker, caller.logins.api().cancel(asker, id, server).await?, id)
     }
 }

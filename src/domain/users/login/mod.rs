@@ -1,6 +1,7 @@
 //! Logins that programs ask for.
 
 pub(crate) mod confirmation;
+mod outage_drill;
 pub(crate) mod page;
 mod redemption;
 mod test_login;
@@ -75,7 +76,7 @@ impl Handler<api::Authenticate> for SignIns {
             id: RequestId(caller.draw()?),
             username: spec.username.as_str().into(),
             remote: sender::reported(&spec.remote).into(),
-            server: caller.context.from.parse().ok(),
+            server: caller.context.address(),
             browser: Default::default(),
             text: checked_text(&spec.text)?,
         };
@@ -144,7 +145,7 @@ impl Handler<api::AnswerAuthentication> for SignIns {
         }
         let request = RequestId(caller.draw()?);
         let (username, remote, browser, text) = Default::default();
-        let server = caller.context.from.parse().ok();
+        let server = caller.context.address();
         let login = ApiLogin { asker, id: request, username, remote, server, browser, text };
         let answer = UserAnswer::Typed(Zeroizing::new(answer.answer));
         shown(caller, caller.side().api().answer_api_login(&login, id, answer).await?, id)
@@ -173,7 +174,7 @@ impl Handler<api::CancelAuthentication> for SignIns {
     async fn handle(&self, caller: &Caller, op: api::CancelAuthentication) -> Result<LoginView> {
         let id = op.id.as_str();
         let asker = Asker::Client(program(caller)?);
-        let server = caller.context.from.parse().ok();
+        let server = caller.context.address();
         shown(caller, caller.side().api().cancel(asker, id, server).await?, id)
     }
 

@@ -231,6 +231,7 @@ document.addEventListener('submit', async (event) => {
   document.title = page.title;
   for (const { id, files } of inputs) main.querySelectorAll(`#${id}`).forEach((fresh) => { fresh.files = files; });
   main.querySelectorAll('[data-countries]').forEach(nameCountries);
+  offerTicket();
   main.focus();
   scrollTo(0, 0);
 });
@@ -258,6 +259,22 @@ function keepList(field) {
   field.form.addEventListener('submit', keep);
 }
 
+// Buttons that act at once have no fields, so all those of a page share one for the ticket. The style sheet hides it while there is no such button.
+function offerTicket() {
+  if (!document.querySelector('[data-instant], [data-live]')) return;
+  document.querySelector('main').insertAdjacentHTML('beforeend', `<div class="instant-ticket">
+    <label for="instant-ticket">Ticket or justification for the buttons on this page</label>
+    <input id="instant-ticket" maxlength="256" autocomplete="off" placeholder="Optional. Stored in the audit log."></div>`);
+  // A button that confirms a form has that form's ticket.
+  document.getElementById('instant-ticket').value = document.querySelector('[data-instant] [name=ticket]')?.value ?? '';
+}
+
+function addTicket({ target, formData }) {
+  const field = document.getElementById('instant-ticket');
+  if (field && target.matches('[data-instant]')) formData.set('ticket', field.value);
+}
+
+document.addEventListener('formdata', addTicket);
 document.addEventListener('click', closeMenus);
 document.addEventListener('keydown', closeMenus);
 document.addEventListener('change', hideWhatDoesNotApply);
@@ -265,6 +282,7 @@ document.addEventListener('change', hideWhatDoesNotApply);
 addEventListener('pageshow', hideWhatDoesNotApply);
 
 hideWhatDoesNotApply();
+offerTicket();
 tellTimes(document);
 addEventListener('beforeprint', tellFullTimes);
 addEventListener('afterprint', () => tellTimes(document));

@@ -114,6 +114,39 @@ fn shared_policies_groups_and_files_are_judged_by_their_effect() {
 }
 
 #[test]
+fn new_users_and_wider_address_ranges_are_judged_by_their_effect() {
+    flow(async |at| {
+        office(&at).await;
+        let olga = session(&at, "olga", "owner").await;
+        let is_sent = async |route: &str| {
+            let send = async {
+                let answer = at.request(&olga, route, &[]).await;
+                assert!(answer.status < 300, "{route}: {}", answer.text);
+            };
+            is_announced(&at, send).await
+        };
+        let addresses = |all: &[&str]| {
+            let change = json!({ "protocol": { "radius": { "addresses": all } } });
+            format!("PATCH /applications/vpn {change}")
+        };
+        assert!(!is_sent(&addresses(&["10.1.0.0/24", "10.1.1.0/24"])).await, "all need MFA");
+        edit(&at, &json!({ "second_factor_of": ["guests: none"] })).await;
+        assert!(!is_sent(&addresses(&["10.1.0.0/23"])).await);
+        assert!(is_sent(&addresses(&["10.1.0.0/16"])).await);
+        assert!(!is_sent(&addresses(&["10.1.2.3"])).await);
+        for (denied, expected) in [("192.0.2.0/24", false), ("192.0.2.0/25", true)] {
+            let policy = json!({ "denied_networks": [denied] });
+            assert_eq!(is_announced(&at, edit(&at, &policy)).await, expected, "{denied}");
+        }
+
+        let body = serde_json::from_value(json!({ "name": "visitors" })).expect("a group");
+        at.perform(api::RenameGroup { name: "guests".to_owned(), body }).await.done();
+        assert!(!is_sent(r#"POST /users {"username": "jo", "groups": ["sales"]}"#).await);
+        assert!(is_sent(r#"POST /users {"username": "kim", "groups": ["visitors"]}"#).await);
+    });
+}
+
+#[test]
 fn notice_names_the_initiator_and_the_ticket() {
     flow(async |at| {
         let server = at.mail_server().await;

@@ -117,6 +117,57 @@ fn paging_through_a_log_has_one_record_at_any_page_size() {
 }
 
 #[test]
+fn second_page_and_file_are_exports_however_few_records_they_have() {
+    flow(async |at| {
+        fill_sign_in_log(&at, "vpn", 3).await;
+        at.user("kim").await;
+        let key = at.shop_key(&READER).await;
+        let newest = get(&at, &key, "/attempts?limit=1").await;
+        let oldest = get(&at, &key, "/attempts?accepted=true&limit=1&from=0").await;
+        let users = get(&at, &key, "/users?limit=1").await;
+        assert_eq!(exports(&at).await, [""; 0]);
+
+        let after = users["next"].as_str().expect("a further page");
+        for path in [
+            format!("/attempts?limit=1&before={}", newest["items"][0]["number"]),
+            format!("/attempts?accepted=true&limit=1&from={}", oldest["next"]),
+            format!("/users?limit=1&after={after}"),
+        ] {
+            get(&at, &key, &path).await;
+        }
+        at.send_with(&read(&key, "/attempts?client=vpn&limit=1"), AS_FILE).await;
+        let expected = [
+            "sign-in log []",
+            "sign-in log [accepted=true]",
+            "user list []",
+            "sign-in log [client=vpn]",
+        ];
+        assert_eq!(exports(&at).await, expected.map(|it| format!("shop: {it}")));
+    });
+}
+
+/// An answer whose list is not found counts as a long one, so this shows that each is found.
+#[test]
+fn short_answer_of_each_list_is_counted() {
+    flow(async |at| {
+        at.user("jo").await;
+        let olga = crate::admin::evidence::session(&at, "olga", "owner").await;
+        for path in [
+            "/attempts",
+            "/events",
+            "/history",
+            "/users",
+            "/deleted-users",
+            "/administrators",
+            "/reports/move",
+        ] {
+            get(&at, &olga, path).await;
+            assert_eq!(exports(&at).await, [""; 0], "{path}");
+        }
+    });
+}
+
+#[test]
 fn a_look_and_polling_write_no_entry() {
     flow(async |at| {
         fill_sign_in_log(&at, "vpn", 130).await;

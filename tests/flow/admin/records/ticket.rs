@@ -1,11 +1,18 @@
 //! Each change can carry a ticket or justification into the audit log.
 
+use std::ops::ControlFlow;
+use std::time::Duration;
+
 use serde_json::{Value, json};
 use watchword_api::{self as api, AuditQuery, AuditView, TICKET};
+use watchword_cluster::Order;
+use watchword_core::State;
 use watchword_core::format::FEATURE_LEVEL;
+use watchword_core::history::visibility::Visibility;
 
 use super::{ann_as, listed};
 use crate::admin::evidence::session;
+use crate::admin::history::verified;
 use crate::harness::{
     Loaded, Outcome as _, Scene, assert_says, flow, flow_at_level, flow_of_three, minutes, press,
     text,
@@ -128,6 +135,72 @@ fn erasure_takes_the_persons_names_out_of_all_tickets() {
         ];
         assert_eq!(Vec::from_iter(records.iter().filter_map(AuditView::ticket)), expected);
         assert_eq!(found(&at, "mueller").await, [""; 0], "a search must not confirm the name");
+    });
+}
+
+/// All that the node's files have, whatever its state hides.
+async fn in_files(at: &Scene) -> String {
+    at.run(async |node| {
+        let mut text = String::new();
+        let see = |_, record| {
+            text += &format!("{record:?}\n");
+            ControlFlow::Continue(())
+        };
+        let all = Visibility::of(&State::default());
+        let order = Order::OldestFirst;
+        let visited =
+            node.cluster.visit_visible_history(&all, 0..u64::MAX, order, None, |_| true, see);
+        visited.expect("the archive is readable");
+        text
+    })
+    .await
+}
+
+#[test]
+fn erased_names_leave_the_files_of_all_nodes_also_if_a_namesake_was_erased_before() {
+    flow_of_three(async |at| {
+        let olga = session(&at, "olga", "owner").await;
+        for (name, surname) in [("jmueller", "Müller"), ("jzeller", "Zeller")] {
+            at.user(name).await;
+            at.edit_user(name, |it| it.full_name = Some(format!("Joanna {surname}"))).await.done();
+            let group = format!(r#"POST /groups {{"name": "team-{}"}}"#, name.len());
+            change(&at, &olga, &group, "T-1 for Joanna").await;
+            let search = "GET /users?q=Joanna";
+            assert_eq!(at.request(&olga, search, &[(api::EXPORT, "yes")]).await.status, 200);
+            at.settle().await;
+            assert!(in_files(&at).await.contains("T-1 for Joanna"));
+
+            change(&at, &olga, &format!("DELETE /users/{name}?erase=true"), "").await;
+            at.wait(Duration::from_secs(10)).await;
+            for node in at.nodes() {
+                let text = in_files(&node).await;
+                assert!(text.contains("T-1 for [erased]") && text.contains("q=[erased]"), "{text}");
+                assert!(["Joanna", surname, name].iter().all(|it| !text.contains(it)), "{text}");
+                verified(&node).await;
+            }
+        }
+    });
+}
+
+#[test]
+fn button_that_acts_at_once_takes_a_ticket_and_keeps_that_of_the_form_before() {
+    flow(async |at| {
+        let mut tab = ann_as(&at, "owner").await;
+        let review = serde_urlencoded::to_string([
+            ("values", r#"{"bypass.seconds": "77"}"#),
+            ("ticket", "CHG-1"),
+        ]);
+        tab.go(tab.to("/settings/apply", Some(review.expect("a form")))).await;
+        assert!(tab.page.all("form").iter().any(|form| form.has("data-instant")));
+        press(&mut tab, "Apply", &[]).await;
+        assert_eq!(search(&at, "CHG-1").await.len(), 1, "{}", tab.page.text());
+
+        at.user("jo").with_hotp().await;
+        change(&at, &session(&at, "olga", "owner").await, BLOCK, "").await;
+        tab.open("/people/named/jo").await;
+        // The page's script adds this field.
+        press(&mut tab, "Unblock", &[("ticket", "CHG-2")]).await;
+        assert_eq!(found(&at, "CHG-2").await, ["user.unblock jo"]);
     });
 }
 

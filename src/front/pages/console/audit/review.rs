@@ -113,6 +113,7 @@ pub(super) async fn revert(cx: ConsoleRequest) -> PageResult {
     }
     let numbers: Vec<_> = possible.iter().map(|it| it.entry.number.to_string()).collect();
     let confirm = Action::post(format!("Revert {count}"), cx.here())
+        .confirming(&cx)
         .dangerous()
         .field("confirmed", numbers.join(","));
     let actions =

@@ -2,6 +2,9 @@
 
 use askama::Template;
 
+use crate::console::component::TICKET;
+use crate::console::shared::request::ConsoleRequest;
+
 /// Something that somebody can do.
 pub(crate) struct Action {
     label: String,
@@ -28,7 +31,7 @@ impl Action {
         }
     }
 
-    /// Does something at once.
+    /// Does something at once. `console.js` gives its page a field for the ticket.
     pub(crate) fn post(label: impl Into<String>, to: impl Into<String>) -> Self {
         Self { is_link: false, ..Self::link(label, to) }
     }
@@ -36,6 +39,14 @@ impl Action {
     pub(crate) fn field(mut self, name: &'static str, value: impl Into<String>) -> Self {
         self.fields.push((name, value.into()));
         self
+    }
+
+    /// Confirms what the request `cx` has asked for, and keeps its ticket.
+    pub(crate) fn confirming(self, cx: &ConsoleRequest) -> Self {
+        match cx.form().get(TICKET) {
+            "" => self,
+            ticket => self.field(TICKET, ticket),
+        }
     }
 
     pub(crate) fn about(self, about: impl Into<String>) -> Self {

@@ -88,7 +88,7 @@ fn ask_for_trust(cx: &ConsoleRequest, found: &DirectoryServers, mut trusted: Vec
     let card = Card::of(Text::new("The password has not been sent to any server yet."));
     let card = card.with(servers::unknown_certificates(found));
     trusted.extend(servers::unknown_fingerprints(found));
-    let mut accept = Action::post("Trust and connect", cx.here()).first();
+    let mut accept = Action::post("Trust and connect", cx.here()).confirming(cx).first();
     for name in ["domain", "account", "password", "servers", "base", "name"] {
         accept = accept.field(name, cx.form().secret(name).unwrap_or_default());
     }

@@ -80,7 +80,8 @@ async fn difference(
         changed
             .map(|key| vec![Cell::text(label(key)).note(key), shown(now, key), shown(&then, key)]),
     );
-    let apply = button("Apply", values).first().field("revision", now.revision.to_string());
+    let apply =
+        button("Apply", values).confirming(cx).first().field("revision", now.revision.to_string());
     let actions =
         apply.when(!rows.is_empty()).into_iter().chain([Action::link("Cancel", origin(values))]);
     let audience = (!rows.is_empty()).then(|| Text::new(audience));
@@ -89,16 +90,21 @@ async fn difference(
     let warnings = then.warnings.iter().map(|warning| Text::notice(Tone::Warn, "", warning));
     let card = Card::of(table).with_all(audience).with(Actions::new(actions));
     let view = View::new("Review changes").lead("These changes have not been applied yet.");
-    Ok(view.with_all(warnings).with_all(keep_url(now, &then, values)).with(card))
+    Ok(view.with_all(warnings).with_all(keep_url(cx, now, &then, values)).with(card))
 }
 
 /// A button that adds the present public URL to `values`, as the previous one.
-fn keep_url(now: &SettingsView, then: &SettingsView, values: &NewValues) -> Option<Actions> {
+fn keep_url(
+    cx: &ConsoleRequest,
+    now: &SettingsView,
+    then: &SettingsView,
+    values: &NewValues,
+) -> Option<Actions> {
     let has_moved = value_of(now, "app.url") != value_of(then, "app.url");
     let url = value_of(now, "app.url").filter(|_| has_moved && !then.warnings.is_empty())?;
     let mut values = values.clone();
     values.insert("app.previous_url".to_owned(), Some(url.to_owned()));
-    Some(Actions::small([button("Keep serving the current URL", &values)]))
+    Some(Actions::small([button("Keep serving the current URL", &values).confirming(cx)]))
 }
 
 /// Says whom the change affects.

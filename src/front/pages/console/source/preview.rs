@@ -44,7 +44,7 @@ pub(super) async fn show(
     if let Some(failure) = preview.failure {
         return Err(PageError::refused(format!("changes not saved. {}", sentence(&failure))));
     }
-    let save = |label: &str| save_button(draft, &change, label);
+    let save = |label: &str| save_button(draft, &change, label).confirming(cx);
     let removed: usize = preview.groups.iter().map(|group| group.removed as usize).sum();
     let actions = match (draft.is_new(), preview.left.count + preview.losing_names.count + removed)
     {

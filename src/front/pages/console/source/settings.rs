@@ -40,7 +40,7 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             return shown.map_err(|error| beside_field(error, cx.form()));
         }
         if let Some(warning) = deletion_warning(&draft.source, &body) {
-            let save = preview::save_button(&draft, &body, "Save").dangerous();
+            let save = preview::save_button(&draft, &body, "Save").confirming(&cx).dangerous();
             let actions = Actions::new([save, Action::link("Cancel", draft.page(""))]);
             return cx.show(View::new("Save these settings?").with(warning).with(actions));
         }
