@@ -74,6 +74,8 @@ pub enum Secret {
     SigningKey(SigningKeyId),
     /// The private key of the dedicated certificate for EAP.
     EapKey,
+    /// The hash of a user's directory password, for an emergency.
+    StoredPassword(UserId),
 }
 
 impl State {
@@ -122,7 +124,9 @@ impl State {
         let https =
             [Secret::HttpsKey, Secret::AcmeAccountKey, Secret::AcmeCertificateKey, Secret::EapKey];
         let keys = keys.chain(https.into_iter().filter_map(|key| Some((key, self.secret(key)?))));
+        let stored = self.outages.passwords.hashes.iter();
         passwords
+            .chain(stored.map(|(&id, password)| (Secret::StoredPassword(id), &password.hash)))
             .chain(keys)
             .chain(of_clients)
             .chain(authority)
@@ -137,6 +141,7 @@ impl State {
         match secret {
             Secret::UserPassword(id) => Some(&self.stored_user(id)?.password.as_ref()?.hash),
             Secret::UserNtHash(id) => self.stored_user(id)?.password.as_ref()?.nt_hash.as_ref(),
+            Secret::StoredPassword(id) => Some(&self.stored_password(id)?.hash),
             Secret::DeviceKey(id) => self.stored_device(id)?.key(),
             Secret::AppToken(id) => self.stored_device(id)?.token.as_ref()?.key(),
             Secret::ClientSecret(id) => Some(&self.stored_client(id)?.radius()?.secret),

@@ -108,6 +108,8 @@ impl State {
             | Secret::AcmeCertificateKey
             | Secret::SigningKey(_)
             | Secret::BackupPassphrase => true,
+            // A restore deletes these.
+            Secret::StoredPassword(_) => false,
             // The first three go with another secret, and a new identity has a new CA.
             Secret::UserNtHash(_)
             | Secret::UserPin(..)

@@ -63,6 +63,8 @@ pub enum Owner {
     UserPassword(UserId),
     /// The NT hash of a user's password.
     UserNtHash(UserId),
+    /// The hash of a user's directory password, for an emergency.
+    StoredPassword(UserId),
     /// The key of a device.
     DeviceKey(DeviceId),
     /// The shared secret of a client.
@@ -129,6 +131,7 @@ impl Owner {
             Self::Reply(RequestId(id)) => (10, id),
             Self::UserNtHash(UserId(id)) => (11, id),
             Self::UserPin(UserId(id)) => (12, id),
+            Self::StoredPassword(UserId(id)) => (170, id),
             Self::ExpiredPassword(UserId(id)) => (109, id),
             Self::ProviderPassword(ProviderId(id)) => (13, id),
             Self::Call(ChallengeId(id)) => (14, id),

@@ -46,6 +46,7 @@ fn owner(state: &State, secret: Secret) -> Option<Owner> {
         Secret::UserPassword(id) => Owner::UserPassword(id),
         Secret::UserNtHash(id) => Owner::UserNtHash(id),
         Secret::BackupPassphrase => Owner::BackupPassphrase,
+        Secret::StoredPassword(id) => Owner::StoredPassword(id),
         Secret::DeviceKey(id) | Secret::AppToken(id) => Owner::DeviceKey(id),
         Secret::ClientSecret(id) | Secret::PreviousClientSecret(id) => Owner::ClientSecret(id),
         Secret::AuthorityKey => Owner::AuthorityKey(state.nodes().authority()?.cluster),
@@ -65,6 +66,9 @@ fn name(state: &State, secret: Secret) -> String {
     match secret {
         Secret::UserPassword(id) | Secret::UserNtHash(id) => {
             format!("the password for user {}", user(id))
+        }
+        Secret::StoredPassword(id) => {
+            format!("the stored directory password for user {}", user(id))
         }
         Secret::BackupPassphrase => "the recovery key".to_owned(),
         Secret::UserPin(id, _) => format!("the PIN for user {}", user(id)),

@@ -102,6 +102,8 @@ impl Verifier {
             };
             asked.extend(revision.to_be_bytes());
         }
+        // The directory may accept a password that is not the stored one.
+        asked.extend(context.emergency_password.iter().flat_map(|it| it.serial.to_be_bytes()));
         // Each saved `password,passcode` has another passcode, but a directory sees only the password.
         let is_split = context.user.password.is_none() && context.demands_second_factor();
         let split = if is_split { context.separated(typed) } else { None };

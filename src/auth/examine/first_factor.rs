@@ -14,6 +14,7 @@ use watchword_core::state::State;
 use watchword_core::user::name::UserName;
 use watchword_directory::{Answer, Continuation, Question, RelayedReply, Reply};
 use watchword_keys::Owner;
+use zeroize::Zeroizing;
 
 use crate::examine::linked_user::{Asking, has_whole_name, name_at};
 use crate::examine::password_reading::PasswordReadings;
@@ -36,13 +37,21 @@ impl Verifier {
             ));
             return self.conclude_wrong(context, None, Reason::PasswordWrong).await;
         }
+        if context.request.is_drill() {
+            return Box::pin(self.examine_drill(context)).await;
+        }
         if let Some(bind) = context.request.directory_bind() {
             return self.examine_bind(context, bind).await;
         }
         for source in context.sources {
             let examination = match source {
                 Source::Local => self.examine_password(context).await?,
-                Source::Directory(id) => self.examine_directory(context, *id, None).await?,
+                Source::Directory(id) => match self.examine_directory(context, *id, None).await {
+                    Err(Error::Directory(error)) => {
+                        return Box::pin(self.examine_without_directory(context, *id, error)).await;
+                    }
+                    examined => examined?,
+                },
             };
             if let Some(examination) = examination {
                 return Ok(examination);
@@ -75,9 +84,8 @@ impl Verifier {
         Reason::PasswordMissing
     }
 
-    /// Checks the local password, and finds out whether a passcode follows it in the same field.
-    /// `None`: the user has no local password, or the client has sent something that cannot be
-    /// compared with it.
+    /// Checks the local password. `None`: the user has none, or the client has sent something that
+    /// cannot be compared with it.
     async fn examine_password(
         &self,
         context: &LoginContext<'_>,
@@ -91,6 +99,17 @@ impl Verifier {
             .keys
             .open(Owner::UserPassword(context.id), &password.hash)
             .map_err(|source| context.key_error(source))?;
+        self.examine_hash(context, first, typed, hash).await.map(Some)
+    }
+
+    /// Compares a password with `hash`, and finds out whether a passcode follows it in the same field.
+    pub(super) async fn examine_hash(
+        &self,
+        context: &LoginContext<'_>,
+        first: FirstProof,
+        typed: &Zeroizing<Vec<u8>>,
+        hash: Zeroizing<Vec<u8>>,
+    ) -> Result<Examination, Error> {
         // Also for a user with a bypass, who needs no passcode but may type one.
         let appended = context.appended_passcode(&self.keys)?;
         let cache_lifetime = Duration::from_secs(context.settings.password_remembered_seconds());
@@ -114,10 +133,10 @@ impl Verifier {
             ));
             if right {
                 let passcode = split.passcode.unwrap_or_default();
-                return self.examine_second_factor(context, first, None, &passcode).await.map(Some);
+                return self.examine_second_factor(context, first, None, &passcode).await;
             }
         }
-        self.conclude_wrong(context, None, Reason::PasswordWrong).await.map(Some)
+        self.conclude_wrong(context, None, Reason::PasswordWrong).await
     }
 
     /// Has a directory check the password, or sends it the answer to its question at
@@ -192,6 +211,7 @@ impl Verifier {
         if reply.answer == Answer::Wrong
             && let Some(second) = readings.as_ref().and_then(|readings| readings.second.as_ref())
         {
+            self.keep_password(context, id, split, Answer::Wrong)?;
             let question = Question { password: Some(second.password.as_slice()), ..question };
             let asked = Box::pin(self.ask_directory(request, id, directory, &question)).await;
             let answer = asked.as_ref().ok().map(|reply| reply.answer);
@@ -204,6 +224,15 @@ impl Verifier {
             directory.name, reply.answer
         ));
         let (answer, first) = self.directory_finding(request, (id, directory), &reply);
+        // Anybody can type an alias that the directory does not know.
+        let is_gone = answer == Answer::Unknown
+            && (entry.is_some() || name.eq_ignore_ascii_case(user.name.as_str()));
+        let has_expired = answer == Answer::Right && (reply.is_grace || reply.answer != answer);
+        if is_gone || has_expired {
+            self.keeper.note_unusable(context.id, id);
+        } else if answer == Answer::Wrong {
+            self.keep_password(context, id, split, answer)?;
+        }
         let Reply { identity, said: reply_attributes, continuation, .. } = reply;
         if answer == Answer::Right
             && self.may_mean_namesake(context, directory, identity.as_deref())
@@ -216,6 +245,9 @@ impl Verifier {
                 Some(failed(Some(context.id), Reason::IdentityDiffers))
             }
             Answer::Right => {
+                if !has_expired {
+                    self.keep_password(context, id, split, answer)?;
+                }
                 let passcode = split.and_then(|split| split.passcode.as_deref());
                 let passcode = passcode.map_or(&[][..], Vec::as_slice);
                 let examination =

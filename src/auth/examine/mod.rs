@@ -9,6 +9,7 @@ pub(crate) mod bind_person;
 mod browser_proofs;
 mod challenge_answer;
 pub(crate) mod directory_answers;
+mod emergency;
 mod entrance;
 mod expired_password;
 mod first_factor;
@@ -43,6 +44,7 @@ use crate::examine::newcomer::Newcomers;
 use crate::examine::password_reading::WholePasswords;
 use crate::examine::refusal::failed;
 use crate::factor::credential_split;
+use crate::factor::password_keeper::PasswordKeeper;
 use crate::logins::NodeParts;
 use crate::out_of_band::OutOfBandLogin;
 use crate::reply::challenge::{DirectoryToken, PendingLogin};
@@ -152,6 +154,7 @@ pub struct Verifier {
     keys: Arc<Keyring>,
     directories: Arc<DirectoryAccess>,
     passwords: PasswordVerifierPool,
+    keeper: Arc<PasswordKeeper>,
     factors: Arc<Factors>,
     replies: Arc<Replies>,
     retries: Arc<Retries>,
@@ -176,6 +179,7 @@ impl Verifier {
             keys: node.keys.clone(),
             directories: node.directories.clone(),
             passwords: node.passwords.clone(),
+            keeper: node.keeper.clone(),
             factors: factors.clone(),
             replies: replies.clone(),
             retries: retries.clone(),
@@ -201,7 +205,10 @@ impl Verifier {
             return Ok(Examination::Decided(decision));
         }
         let now = clock::now();
-        let lookup = self.decider.look(|state| UserLookup::in_state(state, request, now));
+        let lookup = self.decider.look(|state| {
+            request.directory_answers.note_generation(state);
+            UserLookup::in_state(state, request, now)
+        });
         if is_single_use
             && !matches!(lookup, UserLookup::Decided(_))
             && let Some(question) = self.retries.stored_challenge(request)?

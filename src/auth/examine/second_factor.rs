@@ -59,8 +59,8 @@ impl Verifier {
         };
         let waiver = match context.access(&self.decider, request.is_name_authentic(first)) {
             Access::Denied(denial) => return Ok(conclude(Finding::Failed(denial.reason()))),
-            Access::Waived(waiver) => Some(waiver),
-            Access::SecondFactor { .. } => None,
+            Access::Waived(waiver) if !first.is_stored() => Some(waiver),
+            Access::Waived(_) | Access::SecondFactor { .. } => None,
         };
         if let Some(reason) = self.unrenewable_password(context, first) {
             return Ok(conclude(Finding::Failed(reason)));

@@ -12,6 +12,7 @@ pub(crate) mod passkey;
 pub(crate) mod passkey_site;
 pub(crate) mod password;
 pub(crate) mod password_cache;
+pub(crate) mod password_keeper;
 pub(crate) mod password_strength;
 pub(crate) mod pin;
 mod repeated_input;

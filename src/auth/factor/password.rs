@@ -85,8 +85,7 @@ impl PasswordVerifierPool {
 
     /// Does the work of one comparison on this thread. Returns whether that was possible.
     pub(crate) fn compare_with_dummy(&self) -> bool {
-        let compared = Argon2::default().verify_password(b"rehearsal", &*self.dummy_hash);
-        matches!(compared, Ok(()) | Err(password_hash::Error::PasswordInvalid))
+        has_hash(b"rehearsal", &self.dummy_hash).is_some()
     }
 
     /// Whether `password` has the argon2id hash `phc`. If a comparison has shown that less than
@@ -149,14 +148,7 @@ impl PasswordVerifierPool {
         let compare = move || {
             let (password, phc) = &*secrets;
             let known = phc.as_deref().and_then(|phc| std::str::from_utf8(phc).ok());
-            let compared =
-                Argon2::default().verify_password(password, known.unwrap_or(&dummy_hash));
-            match compared {
-                Ok(()) => Some(known.is_some()),
-                Err(password_hash::Error::PasswordInvalid) => Some(false),
-                // For example, there was no memory. That is not the user's failure.
-                Err(_) => None,
-            }
+            Some(has_hash(password, known.unwrap_or(&dummy_hash))? && known.is_some())
         };
         // If the caller gives up, the comparison goes on, and keeps its permit until it ends.
         let compared = tokio::spawn(async move {
@@ -212,10 +204,16 @@ pub fn check_hash(phc: &str) -> Result<(), HashError> {
 /// # Errors
 /// When there is no memory to hash in.
 pub fn is_hash_of_nothing(phc: &str) -> Result<bool, HashError> {
-    match Argon2::default().verify_password(b"", phc) {
-        Ok(()) => Ok(true),
-        Err(password_hash::Error::PasswordInvalid) => Ok(false),
-        Err(_) => Err(HashError::Failed),
+    has_hash(b"", phc).ok_or(HashError::Failed)
+}
+
+/// Compares on this thread. `None`: that was impossible, for example without memory, which is not the
+/// user's failure.
+pub(crate) fn has_hash(password: &[u8], phc: &str) -> Option<bool> {
+    match Argon2::default().verify_password(password, phc) {
+        Ok(()) => Some(true),
+        Err(password_hash::Error::PasswordInvalid) => Some(false),
+        Err(_) => None,
     }
 }
 

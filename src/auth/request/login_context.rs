@@ -17,6 +17,7 @@ use watchword_core::login::access::{Access, Situation, policy};
 use watchword_core::login::attempt::{Asker, PastDecision, Reason, Verdict};
 use watchword_core::login::drift::DriftRule;
 use watchword_core::login::lockout::denied_input::DeniedInput;
+use watchword_core::outage::StoredPassword;
 use watchword_core::provider::Medium;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
@@ -85,6 +86,8 @@ pub(crate) struct LoginContext<'a> {
     sessions: Vec<AccessId>,
     /// The directories that the client asks.
     directories: Vec<(DirectoryId, Arc<Directory>)>,
+    /// The password that may replace the check by one of them, in an emergency or a drill.
+    pub(crate) emergency_password: Option<Box<StoredPassword>>,
     /// The old server, if the login goes there.
     pub(crate) old_server: Option<(DirectoryId, Arc<Directory>)>,
     pub(crate) settings: Settings,
@@ -185,6 +188,7 @@ impl<'a> UserLookup<'a> {
             needs_second: policy::needs_second(state, request.asker),
             sources,
             directories: directories(state, sources),
+            emergency_password: request.emergency_password(state, (id, user), now),
             old_server: old_server_for(state, request),
             settings: state.settings().clone(),
             previous_proof: None,
@@ -204,6 +208,9 @@ impl LoginContext<'_> {
         revision(now) == revision(&self.user)
             && (now.pin == self.user.pin || !self.request.asker.takes_pin())
             && now.bypass == self.user.bypass
+            && self.emergency_password.as_ref().is_none_or(|compared| {
+                state.stored_password(self.id).is_some_and(|it| it.serial == compared.serial)
+            })
             && self.access_pass == pass.map(|pass| pass.digest)
             && (self.compares_blindly || !state.compares_blindly(self.id))
             && (!self.is_budget_spent || state.is_budget_spent(self.id))
@@ -296,6 +303,11 @@ impl LoginContext<'_> {
     pub(crate) fn first_factor_holds(&self, first: FirstProof) -> bool {
         if let Some(sid) = first.session() {
             return self.sessions.contains(&sid);
+        }
+        if let FirstProof::Stored { serial, .. } = first
+            && self.emergency_password.as_ref().is_none_or(|it| it.serial != serial)
+        {
+            return false;
         }
         let present = match first.source() {
             None => None,

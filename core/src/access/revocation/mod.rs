@@ -128,6 +128,7 @@ impl State {
         self.void_queued_invitations();
         self.access_passes = OrdMap::default();
         self.help_calls = OrdMap::default();
+        self.outages.revoke_all();
         self.nodes.tokens = OrdMap::default();
         self.setup.link = None;
         if !self.rules().reviews_gaps {

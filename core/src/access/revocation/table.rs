@@ -128,6 +128,13 @@ impl State {
                 }
             }
         }
+        match event {
+            AccountEvent::ShutOut
+            | AccountEvent::SignedOutEverywhere
+            | AccountEvent::FraudReported => self.forget_stored_password(user),
+            AccountEvent::PasswordChanged => self.forget_changed_password(user),
+            AccountEvent::MethodRemoved | AccountEvent::MailChanged => {}
+        }
         // A session at a gateway rests on its evidence alone: a new password or a stranger's prompt must
         // not cut a tunnel, and an application may allow disabled users.
         match event {

@@ -67,6 +67,9 @@ fn secret_mut(state: &mut State, secret: Secret) -> Option<&mut Sealed> {
             .password
             .as_mut()
             .and_then(|password| password.nt_hash.as_mut()),
+        Secret::StoredPassword(id) => {
+            Some(&mut Arc::make_mut(state.outages.passwords.hashes.get_mut(&id)?).hash)
+        }
         Secret::DeviceKey(id) => state.stored_device_mut(id)?.key_mut(),
         Secret::AppToken(id) => state.stored_device_mut(id)?.token_mut().key_mut(),
         Secret::ClientSecret(id) => Some(&mut state.stored_client_mut(id)?.radius_mut()?.secret),

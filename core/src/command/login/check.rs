@@ -7,6 +7,7 @@
 use std::borrow::Cow;
 
 use super::alone::needs_cluster;
+use super::emergency::{check_stored_password, emergency_refusal};
 use super::expired_password::refuse_expired;
 use super::old_server::check_old_server;
 use super::outdated::is_outdated;
@@ -60,6 +61,9 @@ pub(super) fn decide(
         Examinable::Stale => return Err(Stale),
     };
     let refused = |reason| Ok(Verdict::Refused(reason).into());
+    if let Some(reason) = emergency_refusal(command.finding) {
+        return refused(reason);
+    }
     // Only a right password leads here: a wrong one must count as a failure for outsiders, too.
     let is_outsider = || is_outsider(state, at, command, policy);
     match command.finding {
@@ -237,6 +241,7 @@ fn check_name(
         | FirstProof::Password { .. }
         | FirstProof::Directory { .. }
         | FirstProof::Expired { .. }
+        | FirstProof::Stored { .. }
         | FirstProof::Passkey { .. }
         | FirstProof::Session { .. } => true,
     };
@@ -275,10 +280,11 @@ pub(in crate::command) enum Examinable<'a> {
 
 /// Whether the finding about a request counts in the current state.
 pub(super) fn examinable<'a>(state: &'a State, at: Moment, command: &LoginClaim) -> Examinable<'a> {
-    if !state.decides_for(command.asker, command.user)
-        || state.blocks_sender(command.asker, command.gateway.as_deref())
-    {
+    if !state.decides_for(command.asker, command.user) {
         return Examinable::Stale;
+    }
+    if state.blocks_sender(command.asker, command.gateway.as_deref()) {
+        return Examinable::Refused(Reason::GatewayBlocked);
     }
     let policy = match command.asker {
         Asker::AdminTest => None,
@@ -360,6 +366,9 @@ pub(super) fn check_first(
 ) -> Result<(), Stale> {
     if let Some(sid) = first.session() {
         return check_password(state, command, sid);
+    }
+    if let FirstProof::Stored { directory, serial, .. } = first {
+        check_stored_password(state, command, policy, directory, serial)?;
     }
     let present = match first.source() {
         None => None,

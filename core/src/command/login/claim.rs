@@ -189,9 +189,23 @@ pub enum FirstProof {
         /// The session.
         sid: AccessId,
     },
+    /// The user's stored password matched, in an [emergency](crate::outage) or a drill.
+    Stored {
+        /// The directory that was not asked.
+        directory: DirectoryId,
+        /// Its revision.
+        revision: u64,
+        /// The serial of the stored password.
+        serial: u32,
+    },
 }
 
 impl FirstProof {
+    /// Whether a stored password has replaced the directory's check.
+    pub fn is_stored(self) -> bool {
+        matches!(self, Self::Stored { .. })
+    }
+
     /// Whether only the client has checked the factor.
     pub fn is_vouched(self) -> bool {
         matches!(self, Self::Client | Self::Signed)
@@ -213,7 +227,9 @@ impl FirstProof {
         match self {
             Self::Client | Self::Signed | Self::Session { .. } => None,
             Self::Password { revision } => Some((Source::Local, revision)),
-            Self::Directory { directory, revision } | Self::Expired { directory, revision, .. } => {
+            Self::Directory { directory, revision }
+            | Self::Expired { directory, revision, .. }
+            | Self::Stored { directory, revision, .. } => {
                 Some((Source::Directory(directory), revision))
             }
             Self::Passkey { source, revision } => Some((source, revision)),

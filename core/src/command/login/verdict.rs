@@ -8,6 +8,7 @@ use super::burst::decide_followers;
 use super::challenge::end_given_up;
 use super::check::{Ruling, decide};
 use super::consequence::{reply, settle};
+use super::emergency::follow_directory_answer;
 use super::follow_up::await_follow_up;
 use crate::alone::JournalItem;
 use crate::command::{Applied, Decision, Finding, FirstProof, LoginClaim, Moment};
@@ -112,6 +113,7 @@ fn finish(state: &mut State, at: Moment, command: &LoginClaim, ruling: Ruling) -
         // The earlier attempt has used up the passcode, and has had all other consequences, too.
         Some(attempt) => state.note_step(attempt),
     }
+    follow_directory_answer(state, command);
     let has_reply = reply(state, at, command, verdict);
     let attempt = record(state, at, command, verdict, has_reply);
     link(state, at, command, ruling, attempt);
@@ -148,6 +150,8 @@ fn record(
         || earlier.is_some_and(|earlier| earlier.is_of_session);
     let has_local_password = matches!(first, Some(FirstProof::Password { .. }))
         || earlier.is_some_and(|earlier| earlier.has_local_password);
+    let is_emergency = first.is_some_and(FirstProof::is_stored)
+        || earlier.is_some_and(|earlier| earlier.is_emergency);
     let attempt = Attempt {
         time: at.now,
         request: command.request,
@@ -157,6 +161,7 @@ fn record(
         remote: command.remote.clone(),
         browser: command.browser,
         is_of_session,
+        is_emergency,
         has_local_password: has_local_password && state.rules().needs_own_factor,
         verdict,
         has_reply,

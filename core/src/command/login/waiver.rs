@@ -8,6 +8,7 @@ use crate::login::access::Situation;
 use crate::login::access::policy::{self, needs_provider};
 use crate::login::attempt::{Acceptance, Asker, Exemption, Verdict};
 use crate::state::State;
+use crate::time::Timestamp;
 use crate::user::User;
 use crate::user::name::UserName;
 
@@ -19,7 +20,7 @@ pub(super) fn is_outsider(
     policy: Option<&ClientPolicy>,
 ) -> bool {
     let is_limited = matches!(claim.asker, Asker::Client(_)) || state.rules().has_access_policies;
-    is_limited && policy.is_some_and(|policy| situation(state, at, claim, policy).is_outsider())
+    is_limited && policy.is_some_and(|policy| situation(state, at.now, claim, policy).is_outsider())
 }
 
 /// Accepts a login `by` what the node has claimed in place of a second factor, if that still holds.
@@ -34,7 +35,7 @@ pub(super) fn check_waiver(
     let is_vouched = matches!(claim.finding, Finding::Proven { first, .. } if first.is_vouched());
     let holds = match (second, user, policy) {
         (Proof::UnknownUser, None, Some(policy)) => {
-            situation(state, at, claim, policy).early_denial().is_none()
+            situation(state, at.now, claim, policy).early_denial().is_none()
                 && UserName::may_pass_unknown(&claim.username)
                 && state.presented(&claim.username) == Ok(None)
         }
@@ -52,7 +53,7 @@ pub(super) fn check_waiver(
         }
         (_, Some(_), Some(policy)) => {
             let browser = if let Proof::Browser { digest } = second { Some(digest) } else { None };
-            let mut situation = situation(state, at, claim, policy);
+            let mut situation = situation(state, at.now, claim, policy);
             situation.origin.browsers = browser.as_slice();
             situation.waivers().any(|waiver| waiver.proof() == second)
         }
@@ -74,9 +75,9 @@ fn holds_in_test(state: &State, at: Moment, user: &User, second: Proof) -> bool 
     }
 }
 
-fn situation<'a>(
+pub(super) fn situation<'a>(
     state: &'a State,
-    at: Moment,
+    now: Timestamp,
     claim: &'a LoginClaim,
     policy: &'a ClientPolicy,
 ) -> Situation<'a> {
@@ -84,5 +85,5 @@ fn situation<'a>(
     let origin = claim.origin();
     let user = claim.user.and_then(|id| Some((id, &**state.user(id)?)));
     let asker = claim.asker;
-    Situation { state, asker, client: asker.client(), policy, user, origin, now: at.now }
+    Situation { state, asker, client: asker.client(), policy, user, origin, now }
 }
