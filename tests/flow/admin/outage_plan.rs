@@ -11,7 +11,7 @@ use watchword_api::{
 use super::evidence::review::revert_all;
 use super::evidence::session;
 use crate::harness::{
-    Accepted, LdapDirectory, LdapMood, Nas, Outcome as _, Scene, Tab, User, assert_says, flow,
+    Accepted, LdapDirectory, Nas, Outcome as _, Scene, Tab, User, assert_says, flow,
     ldap_password, press, text,
 };
 
@@ -276,10 +276,10 @@ fn emergency_starts_only_in_an_outage_and_is_shown_and_reported() {
         tab.open(&format!("{PAGE}/start")).await;
         press(&mut tab, "Start emergency", &[]).await;
         assert_says(&tab, "ad is not down");
-        company.directory.set_mood(LdapMood::RejectsAccount);
-        assert!(at.perform(start()).await.refused().contains("is not down"));
 
         company.directory.drop_packets(0);
+        // A node trusts its last probe for a moment.
+        at.wait(Duration::from_secs(3)).await;
         press(&mut tab, "Start emergency", &[]).await;
         assert_says(&tab, "Emergency active.");
         assert_eq!(company.vpn.login("jo", &company.typed(1)).await, Accepted);
@@ -308,6 +308,16 @@ fn emergency_starts_only_in_an_outage_and_is_shown_and_reported() {
         assert_eq!(Vec::from_iter(listed.iter().map(|it| &it.detail)), ["Ended: stopped"; 2]);
         assert!(listed[0].by.contains("ann"), "{listed:?}");
         assert_eq!((&listed[0].since, &listed[0].until), (&Some(first.since), &Some(first.until)));
+    });
+}
+
+#[test]
+fn certificate_error_is_no_reason_to_start_an_emergency() {
+    flow(async |at| {
+        Company::new(&at).await.directory.intercept(0);
+        at.perform(set(on_call())).await.done();
+        let refusal = at.perform(start()).await.refused();
+        assert!(refusal.contains("is not down") && refusal.contains("certificate"), "{refusal}");
     });
 }
 

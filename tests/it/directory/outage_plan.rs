@@ -40,7 +40,7 @@ fn an_emergency_is_started_and_ended_on_the_host_while_the_directory_is_down() {
     assert!(drill.refused().contains("no stored password"));
 
     assert!(outage("start corp").done().contains("active since"));
-    assert!(node.cli(&["status"]).stdout.contains("outage plan"));
+    assert!(node.cli(&["alert", "list"]).stdout.contains("outage plan"));
     outage("start corp").refused();
     outage("end corp").done();
     assert_eq!(outage("show corp --format json").json()["emergency"]["end_cause"], "stopped");
