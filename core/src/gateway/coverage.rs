@@ -3,7 +3,7 @@
 use core::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
-use super::{DrillVerdict, GatewayDetails, RadiusGateway};
+use super::{DrillVerdict, GatewayDetails, GatewayFault, GatewayHabits, RadiusGateway};
 use crate::id::ClientId;
 use crate::limits::{GATEWAY_ACTIVE_MS, GATEWAYS_MAX, SIGHTING_MS};
 use crate::node::NodeId;
@@ -33,6 +33,8 @@ pub struct Coverage {
     pub(crate) details: OrdMap<RadiusGateway, GatewayDetails>,
     /// The load balancers that check each node's health, and the virtual addresses that it can take.
     pub(crate) node_routes: OrdMap<NodeId, Arc<[IpAddr]>>,
+    /// Only gateways with a sighting have one.
+    pub(crate) faults: OrdMap<RadiusGateway, GatewayFault>,
 }
 
 impl Coverage {
@@ -62,6 +64,26 @@ impl Coverage {
     /// Its latest recorded request, at any node.
     pub fn last_seen(&self, gateway: RadiusGateway) -> Option<Timestamp> {
         self.of(gateway).iter().map(|it| it.time).max()
+    }
+
+    /// Since when `gateway` is on record. `None`: it has not been reported since the upgrade to format 6.
+    pub fn first_seen(&self, gateway: RadiusGateway) -> Option<Timestamp> {
+        self.details.get(&gateway).map(|details| details.first_seen)
+    }
+
+    /// When `gateway` is usually busy.
+    pub fn habits(&self, gateway: RadiusGateway) -> GatewayHabits {
+        self.details.get(&gateway).map(|details| details.habits.clone()).unwrap_or_default()
+    }
+
+    /// What the leader has found to be wrong with `gateway`.
+    pub fn fault(&self, gateway: RadiusGateway) -> Option<&GatewayFault> {
+        self.faults.get(&gateway)
+    }
+
+    /// The gateways that have stopped working.
+    pub fn faults(&self) -> impl Iterator<Item = (RadiusGateway, &GatewayFault)> {
+        self.faults.iter().map(|(&gateway, fault)| (gateway, fault))
     }
 
     /// What `node` has said about the load balancers and virtual addresses that lead to it.
@@ -134,6 +156,7 @@ impl Coverage {
     pub(crate) fn forget(&mut self, gateway: RadiusGateway) {
         self.sightings.remove(&gateway);
         self.details.remove(&gateway);
+        self.faults.remove(&gateway);
     }
 
     /// Those of [`Self::all`] that belong to `client`.
@@ -147,12 +170,23 @@ impl Coverage {
         self.sightings.get(&gateway).map_or(&[], |all| all)
     }
 
-    pub(super) fn correct_time(&mut self, shift: Shift) {
+    pub(crate) fn correct_time(&mut self, shift: Shift) {
         let moved = |it: &Sighting| Sighting { time: shift.moment(it.time), ..*it };
         let all = self.sightings.iter();
         self.sightings =
             all.map(|(&gateway, all)| (gateway, Arc::from_iter(all.iter().map(moved)))).collect();
         self.swept = shift.moment(self.swept);
+        for (gateway, _) in &self.details.clone() {
+            if let Some(details) = self.details.get_mut(gateway) {
+                details.first_seen = shift.moment(details.first_seen);
+            }
+        }
+        for (gateway, _) in &self.faults.clone() {
+            if let Some(fault) = self.faults.get_mut(gateway) {
+                fault.since = shift.moment(fault.since);
+                fault.found = shift.moment(fault.found);
+            }
+        }
     }
 }
 

@@ -7,6 +7,8 @@ mod coverage;
 mod description;
 mod disconnect;
 mod drill;
+mod fault;
+mod habits;
 mod identity;
 mod label;
 mod report;
@@ -15,6 +17,8 @@ mod session;
 mod trial;
 
 use core::net::IpAddr;
+
+use serde::{Deserialize, Serialize};
 
 pub use self::accounting::{AccountingEvent, AccountingReport};
 pub use self::block::GatewayBlocks;
@@ -27,6 +31,8 @@ pub use self::disconnect::{
 pub use self::drill::{
     Drill, DrillEnd, DrillEnding, DrillRole, DrillTotals, Drills, GatewayResult,
 };
+pub use self::fault::{GatewayFault, GatewayFaultCause};
+pub use self::habits::GatewayHabits;
 pub use self::identity::GatewayIdentity;
 pub(crate) use self::report::GatewayDetails;
 pub use self::report::{GatewayReport, SecretStatus, ShownSecret};
@@ -40,7 +46,7 @@ use crate::state::State;
 use crate::time_correction::Shift;
 
 /// One sender of RADIUS requests. Behind a load balancer that hides its senders, this is the balancer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct RadiusGateway {
     /// Its application.
     pub client: ClientId,

@@ -6,7 +6,7 @@ use core::net::IpAddr;
 
 use smol_str::SmolStr;
 
-use super::{RadiusGateway, Sighting};
+use super::{GatewayHabits, RadiusGateway, Sighting};
 use crate::fingerprint::SecretFingerprint;
 use crate::node::NodeId;
 use crate::state::State;
@@ -57,6 +57,8 @@ pub(crate) struct GatewayDetails {
     pub(crate) accounting_secret: Option<ShownSecret>,
     /// A drill has disproved that its load balancer or virtual address takes it to another node.
     pub(crate) has_failed_drill: bool,
+    pub(crate) first_seen: Timestamp,
+    pub(crate) habits: GatewayHabits,
 }
 
 impl GatewayReport {
@@ -128,7 +130,9 @@ impl State {
 
     fn updated_details(&self, report: &GatewayReport, now: Timestamp) -> GatewayDetails {
         let gateway = report.gateway;
-        let mut details = self.gateways.coverage.details.get(&gateway).cloned().unwrap_or_default();
+        let known = self.gateways.coverage.details.get(&gateway).cloned();
+        let mut details =
+            known.unwrap_or_else(|| GatewayDetails { first_seen: now, ..Default::default() });
         if !report.name.is_empty() {
             details.name = report.name.clone();
         }

@@ -78,7 +78,8 @@ impl State {
         })
     }
 
-    fn served_gateways(&self, now: Timestamp) -> impl Iterator<Item = RadiusGateway> {
+    /// The active gateways that are not blocked.
+    pub fn served_gateways(&self, now: Timestamp) -> impl Iterator<Item = RadiusGateway> {
         self.active_gateways(now).filter(|&gateway| !self.gateways.blocks.has(gateway))
     }
 }

@@ -72,13 +72,14 @@ struct Delivery {
 }
 
 impl Admin {
-    /// Sends alerts, heartbeats and notices of sensitive changes. Never returns.
+    /// Watches the gateways, and sends alerts, heartbeats and notices of sensitive changes. Never returns.
     pub(crate) async fn send_alerts(&self) {
         let notices = NoticeSender::new(self.replica.clone(), self.reach.deliveries.clone());
         let heartbeat = Heartbeat { caller: self.caller.clone() };
         tokio::join!(
             AlertSender::new(self).run(),
             self.replica.lead(heartbeat),
+            self.replica.lead(self.gateway_watch()),
             self.replica.lead(notices)
         );
     }

@@ -8,6 +8,7 @@ mod coverage;
 mod drill;
 mod feed;
 mod participation;
+pub(crate) mod traffic;
 
 use std::sync::Arc;
 
@@ -23,11 +24,14 @@ pub use self::coverage::LatestRequests;
 pub use self::drill::DrillWatch;
 pub use self::feed::{AccountingFeed, AccountingRecord, AccountingUsage, FeedBatch};
 pub use self::participation::FirstRequest;
+use self::traffic::TrafficLog;
 
 /// This node's view of its gateways.
 pub struct GatewayMonitor {
     /// When each gateway has last sent a request.
     pub requests: LatestRequests,
+    /// What each gateway has sent in the last minutes, and what was dropped.
+    pub traffic: TrafficLog,
     /// This node's part in failover drills.
     pub drill: DrillWatch,
     /// Accounting reports that the log does not have yet.
@@ -40,6 +44,7 @@ impl GatewayMonitor {
     pub(crate) fn new(cluster: &Cluster) -> Self {
         Self {
             requests: LatestRequests::new(cluster.clone()),
+            traffic: TrafficLog::new(cluster.clone()),
             drill: DrillWatch::new(cluster.clone()),
             accounting: AccountingQueue::new(cluster.clone()),
             feed: AccountingFeed::new(cluster.clone()),
@@ -50,7 +55,12 @@ impl GatewayMonitor {
     #[compiled_here]
     pub async fn run(self: Arc<Self>, stop: CancellationToken) {
         let work = async {
-            tokio::join!(self.requests.record(), self.drill.run(), self.accounting.record())
+            tokio::join!(
+                self.requests.record(),
+                self.traffic.maintain(),
+                self.drill.run(),
+                self.accounting.record()
+            )
         };
         stop.run_until_cancelled(work).await;
     }

@@ -206,6 +206,11 @@ impl ClientTable {
         self.read().by_id.get(&id).cloned()
     }
 
+    /// All clients, in no order.
+    pub(crate) fn all(&self) -> Vec<Arc<KnownClient>> {
+        self.read().by_id.values().cloned().collect()
+    }
+
     /// The client that the first certificate of `shown` belongs to. The others are the chain to its
     /// authority.
     ///

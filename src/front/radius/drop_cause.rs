@@ -6,7 +6,7 @@
 
 use std::net::IpAddr;
 
-use watchword_auth::RecentError;
+use watchword_auth::{Misconfiguration, RecentError};
 use watchword_base::balancer::HeaderFault;
 use watchword_radius::packet::PacketError;
 
@@ -88,21 +88,32 @@ impl DropCause {
 }
 
 impl DropCause {
-    /// What is wrong with the gateway at this address, if an administrator can put it right.
+    /// What the console shows about the sender at this address, if an administrator can put it right.
     pub(crate) fn recent_error(self, from: IpAddr) -> Option<RecentError> {
         let from = from.to_canonical();
+        match (self, self.misconfiguration()) {
+            (Self::UnknownClient, _) => Some(RecentError::UnknownClient(from)),
+            (Self::AmbiguousClient, _) => Some(RecentError::AmbiguousClient(from)),
+            (_, Some(Misconfiguration::WrongSecret)) => Some(RecentError::WrongSecret(from)),
+            (_, Some(Misconfiguration::Unsigned)) => Some(RecentError::Unsigned(from)),
+            // A NAS-Identifier and a PROXY protocol header are recorded where they are read.
+            (_, Some(Misconfiguration::Unmatched) | None) => None,
+        }
+    }
+
+    /// What is wrong with the sender, if it is at an application's address.
+    pub(crate) fn misconfiguration(self) -> Option<Misconfiguration> {
         match self {
-            Self::UnknownClient => Some(RecentError::UnknownClient(from)),
-            Self::AmbiguousClient => Some(RecentError::AmbiguousClient(from)),
-            // These are recorded where they arise, with more details.
-            Self::UnknownNasIdentifier | Self::ProxyHeader(_) => None,
             Self::BadRequestAuthenticator
             | Self::BadMessageAuthenticator
-            | Self::SecretMismatch => Some(RecentError::WrongSecret(from)),
+            | Self::SecretMismatch => Some(Misconfiguration::WrongSecret),
             Self::NoMessageAuthenticator | Self::ProxyStateUnsigned => {
-                Some(RecentError::Unsigned(from))
+                Some(Misconfiguration::Unsigned)
             }
+            Self::UnknownNasIdentifier | Self::AmbiguousClient => Some(Misconfiguration::Unmatched),
             Self::Malformed(_)
+            | Self::ProxyHeader(_)
+            | Self::UnknownClient
             | Self::ProxyLoop
             | Self::UnsupportedCode
             | Self::RateLimited

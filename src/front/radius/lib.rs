@@ -15,6 +15,7 @@ pub mod authenticity;
 pub mod client;
 mod config;
 pub mod drop_cause;
+mod dropped;
 pub mod duplicate;
 mod eap;
 mod gateway;

@@ -79,6 +79,11 @@ pub(super) fn nas_identifier(packet: &Packet<'_>) -> String {
     sent.trim_matches(['\0', ' ']).to_owned()
 }
 
+/// Whether `packet` was certainly made with `secret`.
+pub(super) fn proves_secret(packet: &Packet<'_>, secret: &Secret) -> bool {
+    Evidence::of(packet, secret) == Evidence::Strong
+}
+
 impl Evidence {
     fn of(packet: &Packet<'_>, secret: &Secret) -> Self {
         if packet.code == Code::AccountingRequest {

@@ -16,3 +16,4 @@ mod state;
 mod subnet;
 mod syslog;
 mod user_address;
+mod watch;
