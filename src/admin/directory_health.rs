@@ -1,22 +1,33 @@
 //! Whether this node reaches its directories, for its status and its alerts.
 
+use watchword_admin_kit::Caller;
 use watchword_api::{AlertCode, AlertView, DirectoryHealthView, DirectoryState};
-use watchword_auth::{Condition, DirectoryHealth};
+use watchword_auth::{Condition, DirectoryAccess, DirectoryHealth};
 use watchword_base::clock::rfc3339;
+use watchword_core::node::NodeId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
-use crate::Admin;
+/// What one node knows of its directories, in the API's words.
+pub struct DirectoryStatus<'a> {
+    node: NodeId,
+    directories: &'a DirectoryAccess,
+}
 
-impl Admin {
+impl<'a> DirectoryStatus<'a> {
+    /// That of the node at which `caller` works.
+    pub fn of(caller: &'a Caller) -> Self {
+        Self { node: caller.node(), directories: &caller.logins.directories }
+    }
+
     /// Why RADIUS clients should prefer another node, if they should.
     pub fn lost_directory(&self) -> Option<String> {
-        let name = self.logins.directories.steps_back()?;
+        let name = self.directories.steps_back()?;
         Some(format!("this node cannot reach directory \"{name}\", but another node can"))
     }
 
-    pub(crate) fn directory_health(&self, state: &State) -> Vec<DirectoryHealthView> {
-        let all = self.logins.directories.report().directories;
+    pub(crate) fn views(&self, state: &State) -> Vec<DirectoryHealthView> {
+        let all = self.directories.report().directories;
         let mut views: Vec<_> = all.into_iter().filter_map(|it| view(state, it)).collect();
         views.sort_by(|one, other| one.directory.cmp(&other.directory));
         views
@@ -24,7 +35,7 @@ impl Admin {
 
     /// No sign-in fails while another node helps, so nothing else would show the fault.
     pub(crate) fn forwarding_alerts(&self, state: &State) -> Vec<AlertView> {
-        let node = self.node();
+        let node = self.node;
         let code = AlertCode::DirectoryForwarded;
         let alert = |health: DirectoryHealthView| {
             let text = format!(
@@ -37,7 +48,7 @@ impl Admin {
             );
             Some(code.about(format!("{} {node} {code}", health.directory), text))
         };
-        self.directory_health(state).into_iter().filter_map(alert).collect()
+        self.views(state).into_iter().filter_map(alert).collect()
     }
 }
 

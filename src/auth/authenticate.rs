@@ -8,6 +8,7 @@ use std::time::Duration;
 use smol_str::SmolStr;
 use tokio::sync::MutexGuard;
 use tokio::time::{Instant, timeout_at};
+use watchword_base::error_chain::chain;
 use watchword_base::{clock, compiled_here};
 use watchword_cluster::ReadError;
 use watchword_core::command::{Conclude, Finding, LoginClaim};
@@ -18,6 +19,7 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::name::UserName;
 use watchword_core::{Applied, Command};
+use watchword_directory::DirectoryError;
 
 use crate::examine::Examination;
 use crate::factor::credential_split;
@@ -93,7 +95,15 @@ impl LoginParts {
                 self.verifier.fetch_newcomer(request, until).await?;
             }
             let examined_at = self.decider.applied();
-            let examination = self.verifier.examine(request).await?;
+            let examination = match self.verifier.examine(request).await {
+                // LDAP has no retransmissions, and a denied bind would look like a wrong password.
+                Err(Error::Directory(error))
+                    if error.has_lost_password() && request.bind.is_none() =>
+                {
+                    return Box::pin(self.deny_lost_password(request, &attempt, error)).await;
+                }
+                examined => examined?,
+            };
             self.limits.track_spray(request, &examination);
             if examination.lacks_second_factor()
                 && self.was_behind(&mut attempt, examined_at).await?
@@ -229,6 +239,22 @@ impl LoginParts {
         }
     }
 
+    /// Ends a sign-in whose password a directory may have counted. Without a decision, the client would send the
+    /// password again. It is no failed attempt, so the user can try again at once.
+    async fn deny_lost_password(
+        &self,
+        request: &Request,
+        attempt: &Attempt<'_>,
+        error: DirectoryError,
+    ) -> Result<Outcome, Error> {
+        request.trace_step(format_args!("primary authentication: {}", chain(&error)));
+        let error = self.observations.directory_failed(error);
+        let user = request.named_user(&self.decider);
+        let finding = Finding::Failed(Reason::DirectoryUnavailable);
+        let claim = request.conclusion(&self.decider, user, None, finding, None);
+        self.conclude(request, attempt, claim, None).await?.ok_or(error)
+    }
+
     /// Asks the user through the client. `None`: the request must be examined again.
     async fn challenge(
         &self,
@@ -292,9 +318,6 @@ impl LoginParts {
     fn refresh_client(&self, request: &mut Request) -> Result<(), Error> {
         let Some(id) = request.asker.client() else { return Ok(()) };
         self.decider.look(|state| match state.client(id) {
-            Some(_) if state.blocks_sender(request.asker, request.gateway.as_deref()) => {
-                Err(Error::ClientChanged)
-            }
             Some(client) if client.revision != request.client_revision => {
                 if !client.accepts_revision(request.client_revision) {
                     return Err(Error::ClientChanged);

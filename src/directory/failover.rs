@@ -10,6 +10,8 @@
 //! | [unknown](Fault::Silent) | a slow search | next server | last, if no other login is answered |
 //! | [unknown](Fault::Unanswered) | a slow bind | counts as a wrong password | the same |
 //!
+//! Whatever the cause, a password that [may have arrived](HasFault::has_lost_password) goes to no other server.
+//!
 //! "Last" means that the node asks this server after the others. It never skips a server: if all
 //! have failed, it tries all of them.
 
@@ -51,6 +53,12 @@ pub(crate) enum Fault {
 pub(crate) trait HasFault: std::error::Error {
     /// The cause.
     fn fault(&self) -> Fault;
+
+    /// Whether the server has failed after it was sent the password. A RADIUS server is found to be down only
+    /// in this way, so there it does not count.
+    fn has_lost_password(&self) -> bool {
+        false
+    }
 }
 
 /// The recent answers and failures of a server.
@@ -182,6 +190,7 @@ where
             Err(error) if matches!(error.fault(), Fault::Ours | Fault::Unanswered) => {
                 return Err(Some(error));
             }
+            Err(error) if error.has_lost_password() => return Err(Some(error)),
             Err(error) => failure = Some(error),
         }
     }

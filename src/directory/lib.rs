@@ -191,6 +191,10 @@ impl HasFault for ServerError {
             Self::Winbind(error) => error.fault(),
         }
     }
+
+    fn has_lost_password(&self) -> bool {
+        matches!(self, Self::Ldap(error) if error.has_lost_password())
+    }
 }
 
 /// Why a directory has not answered.
@@ -214,6 +218,8 @@ pub enum DirectoryError {
         reason: String,
         /// See [`Self::is_of_request`].
         is_of_request: bool,
+        /// See [`Self::has_lost_password`].
+        has_lost_password: bool,
     },
     /// The directory does not have the server that should answer.
     #[error("server not found in directory {0:?}")]
@@ -269,6 +275,22 @@ impl DirectoryError {
     /// Whether a server has received the password and has not answered.
     fn is_unanswered(&self) -> bool {
         matches!(self, Self::Unreachable { source, .. } if source.fault() == Fault::Unanswered)
+    }
+
+    /// Whether a server has failed after it was sent the password. It may have counted a wrong one, so the
+    /// request must not be repeated.
+    pub fn has_lost_password(&self) -> bool {
+        match self {
+            Self::Unreachable { source, .. } => source.has_lost_password(),
+            Self::Unavailable { has_lost_password, .. } => *has_lost_password,
+            Self::NoServer(_)
+            | Self::NotLdap(_)
+            | Self::NoAccounting(_)
+            | Self::Overloaded(_)
+            | Self::Trust { .. }
+            | Self::Key { .. }
+            | Self::Secret { .. } => false,
+        }
     }
 
     /// Whether this login is the reason: its request cannot be sent, or the answer to it cannot be
@@ -331,7 +353,13 @@ impl Directories {
     /// A client for settings that are not saved yet. Logins must never use its connections.
     #[must_use]
     pub fn for_draft(&self) -> Self {
-        Self::dialling(self.keys.clone(), self.certificate.clone(), self.dial.clone())
+        self.through(self.dial.clone())
+    }
+
+    /// A client of its own, whose connections `dial` opens.
+    #[must_use]
+    pub fn through(&self, dial: Dial) -> Self {
+        Self::dialling(self.keys.clone(), self.certificate.clone(), dial)
     }
 
     /// Whether a RADIUS server of `directory` answers Status-Server (RFC 5997). That proves the address

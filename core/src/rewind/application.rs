@@ -23,8 +23,21 @@ pub(super) fn narrow(rewind: &mut Rewind) {
         narrow_client(rewind, id);
     }
     rewind.state.find_next_expiry();
+    keep_gateways_blocked(rewind);
     pause_deleted_sources(rewind);
     narrow_campaigns(rewind);
+}
+
+fn keep_gateways_blocked(rewind: &mut Rewind) {
+    for gateway in rewind.last.gateways.blocks.iter() {
+        if rewind.state.gateways.blocks.has(gateway) {
+            continue;
+        }
+        rewind.state.gateways.blocks.blocked.insert(gateway, ());
+        if rewind.state.stored_client(gateway.client).is_some() {
+            rewind.withheld.push(Withheld::Gateway(gateway));
+        }
+    }
 }
 
 fn narrow_policies(rewind: &mut Rewind) {

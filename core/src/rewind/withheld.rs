@@ -7,6 +7,7 @@ use crate::access::permission::Permission;
 use crate::access::role::Grant;
 use crate::campaign::Campaign;
 use crate::client::{Client, ExemptionScope, PolicyRules, UserExemption};
+use crate::gateway::RadiusGateway;
 use crate::id::{AccessId, CampaignId, ClientId, DeviceId, GroupId, PolicyId, SourceId, UserId};
 use crate::persistent_map::OrdMap;
 use crate::settings::Value;
@@ -44,6 +45,8 @@ pub enum Withheld {
     Token(DeviceId),
     /// A user lost something.
     User(UserId, UserLoss),
+    /// A gateway was blocked.
+    Gateway(RadiusGateway),
 }
 
 /// What a user has lost.

@@ -58,6 +58,8 @@ state_words! {
         Application = "application",
         /// An application, shared policy or setting became stricter.
         Policy = "policy",
+        /// A gateway was blocked.
+        BlockedGateway = "blocked_gateway",
     }
 }
 
@@ -124,7 +126,7 @@ pub struct FailedReinstatement {
 
 impl RevocationKind {
     /// All kinds, each with its name for people.
-    pub const ALL: [(Self, &str); 12] = [
+    pub const ALL: [(Self, &str); 13] = [
         (Self::DeletedUser, "Deleted users"),
         (Self::DisabledUser, "Disabled users"),
         (Self::BlockedUser, "Blocked users"),
@@ -137,6 +139,7 @@ impl RevocationKind {
         (Self::ApiKey, "API keys"),
         (Self::Application, "Applications and sync sources"),
         (Self::Policy, "Policies and settings"),
+        (Self::BlockedGateway, "Blocked gateways"),
     ];
 }
 

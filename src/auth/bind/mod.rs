@@ -42,7 +42,7 @@ use self::refusal::RefusalForms;
 use self::state::{BindState, DirectoryBind, Subject};
 use crate::examine::bind_person::Identity;
 use crate::{
-    Backends, Credential, Decider, Error, Limits, Logins, Observations, Outcome,
+    Backends, Credential, Decider, DirectoryAccess, Error, Limits, Logins, Observations, Outcome,
     PasswordVerifierPool, Replies, Request, Requester, Trace, Verifier,
 };
 
@@ -166,6 +166,7 @@ pub struct Binds {
     logins: Logins,
     keys: Arc<Keyring>,
     backends: Backends,
+    directories: Arc<DirectoryAccess>,
     passwords: PasswordVerifierPool,
     replies: Arc<Replies>,
     limits: Arc<Limits>,
@@ -182,6 +183,7 @@ impl Logins {
             logins: self.clone(),
             keys: self.node.keys.clone(),
             backends: self.node.backends.clone(),
+            directories: self.directories.clone(),
             passwords: self.node.passwords.clone(),
             replies: self.replies.clone(),
             limits: self.limits.clone(),
@@ -219,7 +221,7 @@ impl Binds {
     ) -> Result<Option<DirectoryConnection>, Error> {
         let directory = self.decider.look(|state| Some(directory_of(state, state.client(client)?)));
         let Some((id, directory)) = directory.ok_or(Error::ClientChanged)? else { return Ok(None) };
-        let connected = self.backends.directories.connect(id, &directory).await;
+        let connected = self.directories.connect(id, &directory).await;
         connected.map(Some).map_err(|error| self.observations.directory_failed(error))
     }
 
@@ -241,7 +243,7 @@ impl Binds {
             return Ok(named.and_then(|(_, user)| user));
         };
         let lookups = context.lookup_accounts();
-        let preparing = self.backends.directories.prepare_bind(*id, directory, name, lookups, None);
+        let preparing = self.directories.prepare_bind(*id, directory, name, lookups, None);
         let prepared = timeout_at(context.until, preparing).await.map_err(|_| Error::Timeout)?;
         let (account, prepared) =
             prepared.map_err(|error| self.observations.directory_failed(error))?;
@@ -271,10 +273,9 @@ impl Binds {
                 None => Subject::Nobody,
             },
             Some((id, directory)) => {
-                let (directories, lookups) =
-                    (&self.backends.directories, context.lookup_accounts());
+                let lookups = context.lookup_accounts();
                 let preparing =
-                    directories.prepare_bind(id, &directory, &name, lookups, connection);
+                    self.directories.prepare_bind(id, &directory, &name, lookups, connection);
                 let prepared = timeout_at(context.until, preparing).await;
                 let prepared = prepared.map_err(|_| Error::Timeout)?;
                 let (account, prepared) =

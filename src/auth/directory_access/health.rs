@@ -1,6 +1,7 @@
 //! What a node knows of one directory, and of the other nodes' way to it.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -10,7 +11,7 @@ use watchword_core::directory::Directory;
 use watchword_core::id::DirectoryId;
 use watchword_core::node::NodeId;
 use watchword_core::time::Timestamp;
-use watchword_directory::{Condition, Diagnosis, DirectoryError};
+use watchword_directory::{Condition, Diagnosis, Directories, DirectoryError};
 
 /// Probes in a row that must succeed before sign-ins leave a helper, because a directory may flap.
 const PROBES_TO_RETURN: u8 = 3;
@@ -35,6 +36,8 @@ pub struct DirectoryHealth {
     pub reason: String,
     /// Whether the latest probe has failed. If not, only a sign-in has, or the directory is coming back.
     pub is_confirmed: bool,
+    /// See [`Diagnosis::is_stalled`].
+    pub is_stalled: bool,
     /// The node that asks the directory instead.
     pub helper: Option<NodeId>,
 }
@@ -114,6 +117,8 @@ struct Record {
     /// Whether each other node has had its time to report.
     has_asked_peers: bool,
     worse_rounds: u8,
+    /// The client whose connections go through helpers.
+    tunnelled: Option<Arc<Directories>>,
 }
 
 impl Record {
@@ -157,6 +162,7 @@ impl Tracker {
             peers: Vec::new(),
             has_asked_peers: false,
             worse_rounds: 0,
+            tunnelled: None,
         };
         Self { id, directory, record: watch::Sender::new(record), probed: Default::default() }
     }
@@ -173,6 +179,7 @@ impl Tracker {
             since: record.since,
             reason: record.diagnosis.reason.clone(),
             is_confirmed: record.is_confirmed,
+            is_stalled: record.diagnosis.is_stalled,
             helper: if record.needs_help() { record.helper(self.id, &[]) } else { None },
         }
     }
@@ -197,6 +204,7 @@ impl Tracker {
             directory: self.directory.name.clone(),
             reason: self.record.borrow().diagnosis.reason.clone(),
             is_of_request: false,
+            has_lost_password: false,
         }
     }
 
@@ -229,6 +237,18 @@ impl Tracker {
         };
         let record = changes.wait_for(is_known).await.ok()?;
         record.helper(self.id, asked)
+    }
+
+    /// The client whose connections go through helpers. `new` is kept until the outage is over.
+    pub(super) fn tunnelled(&self, new: Directories) -> Arc<Directories> {
+        let mut client = Arc::new(new);
+        self.record.send_if_modified(|record| {
+            if record.is_monitored {
+                client = record.tunnelled.get_or_insert_with(|| client.clone()).clone();
+            }
+            false
+        });
+        client
     }
 
     /// A server has answered a request of this node.
@@ -296,6 +316,7 @@ impl Tracker {
             record.peers.clear();
             record.has_asked_peers = false;
             record.worse_rounds = 0;
+            record.tunnelled = None;
         });
     }
 
@@ -326,4 +347,4 @@ impl Tracker {
     }
 }
 
-const UNKNOWN: Diagnosis = Diagnosis { condition: Condition::Unknown, reason: String::new() };
+const UNKNOWN: Diagnosis = Diagnosis::new(Condition::Unknown, String::new());

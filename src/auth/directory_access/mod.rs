@@ -7,13 +7,17 @@
 //! | knows that it does not | goes to a helper at once; without one, it gets a short try here |
 //!
 //! A helper asks only the directory, never a third node. [`health`] has what a node knows, [`monitor`]
-//! keeps that current, and [`peer`] has the messages.
+//! keeps that current, and [`peer`] has the messages. An LDAP application needs a connection, not an answer, so its
+//! [`binds`] go through a [`tunnel`].
 
+mod binds;
 pub(crate) mod health;
 mod monitor;
 mod operations;
 mod peer;
+pub(crate) mod reach;
 mod seen_requests;
+mod tunnel;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -30,6 +34,7 @@ use crate::Decider;
 use health::{NodeReport, Route, Tracker};
 use peer::{Failure, Operation};
 use seen_requests::SeenRequests;
+use tunnel::TunnelExits;
 
 /// A request at this node's own connections. It has not begun yet.
 type LocalRequest<'a, T> = BoxFuture<'a, Result<T, DirectoryError>>;
@@ -40,6 +45,7 @@ pub struct DirectoryAccess {
     directories: Arc<Directories>,
     trackers: Mutex<BTreeMap<DirectoryId, Arc<Tracker>>>,
     seen: SeenRequests,
+    exits: Arc<TunnelExits>,
 }
 
 impl DirectoryAccess {
@@ -49,6 +55,7 @@ impl DirectoryAccess {
             directories: directories.clone(),
             trackers: Mutex::default(),
             seen: SeenRequests::default(),
+            exits: Arc::default(),
         }
     }
 
@@ -75,13 +82,25 @@ impl DirectoryAccess {
         operation: impl FnOnce() -> Operation + Send,
     ) -> Result<T, DirectoryError> {
         let tracker = self.tracker(id, directory);
+        if let Some(answer) = self.ask_unless_helped(&tracker, local).await? {
+            return Ok(answer);
+        }
+        Box::pin(self.ask_helpers(&tracker, operation())).await
+    }
+
+    /// Makes the request `local`. `None`: a helper must make it instead.
+    async fn ask_unless_helped<T>(
+        self: &Arc<Self>,
+        tracker: &Arc<Tracker>,
+        local: LocalRequest<'_, T>,
+    ) -> Result<Option<T>, DirectoryError> {
         let route = tracker.route();
         if route == Route::Helper {
-            return Box::pin(self.ask_helpers(&tracker, operation())).await;
+            return Ok(None);
         }
         let contact = Contact::default();
-        let error = match self.ask_here(&tracker, route, &contact, local).await {
-            Ok(answer) => return Ok(answer),
+        let error = match self.ask_here(tracker, route, &contact, local).await {
+            Ok(answer) => return Ok(Some(answer)),
             Err(error) => error,
         };
         if contact.has_sent_password() || !self.has_peers() {
@@ -89,13 +108,13 @@ impl DirectoryAccess {
         }
         // Under load, the requests that wait in vain fill all places before the first one times out.
         if matches!(error, DirectoryError::Overloaded(_)) {
-            Box::pin(self.probe(&tracker)).await;
+            Box::pin(self.probe(tracker)).await;
         }
         if !error.needs_help() && !tracker.is_down() {
             return Err(error);
         }
         match tracker.next_helper(&[]).await {
-            Some(_) => Box::pin(self.ask_helpers(&tracker, operation())).await,
+            Some(_) => Ok(None),
             None => Err(error),
         }
     }
@@ -163,14 +182,15 @@ impl DirectoryAccess {
         let mut error = tracker.error();
         while let Some(helper) = tracker.next_helper(&asked).await {
             asked.push(helper);
-            let Failure { reason, needs_help, may_have_password, is_of_request } =
+            let Failure { reason, needs_help, may_have_password, is_of_request, has_lost_password } =
                 match self.forward(helper, tracker, &operation).await {
                     Ok(answer) => return Ok(answer),
                     Err(failure) => failure,
                 };
             let directory = tracker.directory.name.clone();
             let reason = format!("asked through node {helper}: {reason}");
-            error = DirectoryError::Unavailable { directory, reason, is_of_request };
+            error =
+                DirectoryError::Unavailable { directory, reason, is_of_request, has_lost_password };
             if needs_help {
                 tracker.forget_peer(helper);
             }

@@ -17,7 +17,9 @@ use watchword_directory::{
 use zeroize::Zeroizing;
 
 use super::health::{NodeReport, Route, Tracker};
+use super::tunnel::{TunnelId, TunnelRequest};
 use super::{DirectoryAccess, LocalRequest};
+use crate::examine::newcomer::run_lookup;
 use crate::{FetchUser, PeerRequest};
 
 /// More than a request or an answer can have.
@@ -40,6 +42,7 @@ enum Request<O> {
     },
     /// Looks up a name that no user has, and adds the user.
     FetchUser(SmolStr),
+    Tunnel(TunnelId, TunnelRequest),
 }
 
 /// What a helper does at the directory.
@@ -75,12 +78,20 @@ pub(super) struct Failure {
     pub(super) may_have_password: bool,
     /// See [`DirectoryError::is_of_request`].
     pub(super) is_of_request: bool,
+    /// See [`DirectoryError::has_lost_password`].
+    pub(super) has_lost_password: bool,
 }
 
 impl Failure {
     /// The node has not asked the directory.
-    fn declined(reason: String) -> Self {
-        Self { reason, needs_help: true, may_have_password: false, is_of_request: false }
+    pub(super) fn declined(reason: String) -> Self {
+        Self {
+            reason,
+            needs_help: true,
+            may_have_password: false,
+            is_of_request: false,
+            has_lost_password: false,
+        }
     }
 
     /// Nobody knows what the node has done.
@@ -140,6 +151,17 @@ impl DirectoryAccess {
         }
     }
 
+    /// Has `helper` do something with its end of a tunnel, within `work`.
+    pub(super) async fn ask_exit(
+        &self,
+        helper: NodeId,
+        tunnel: TunnelId,
+        request: TunnelRequest,
+        work: Duration,
+    ) -> Result<Option<Vec<u8>>, Failure> {
+        self.send(helper, &Request::Tunnel(tunnel, request), work).await
+    }
+
     async fn send<T: DeserializeOwned>(
         &self,
         node: NodeId,
@@ -171,7 +193,8 @@ impl DirectoryAccess {
             }
             Ok(Request::Perform { id, directory, revision, operation }) => {
                 if operation.has_password() && !self.seen.insert(id) {
-                    return refusal(Failure::lost("the connection broke".to_owned()));
+                    let lost = Failure::lost("the connection broke".to_owned());
+                    return refusal(Failure { has_lost_password: true, ..lost });
                 }
                 match self.tracker_to_help(directory, revision).await {
                     Ok(tracker) => self.perform(&tracker, &operation).await,
@@ -180,17 +203,17 @@ impl DirectoryAccess {
             }
             Ok(Request::FetchUser(typed)) => {
                 if let Some(fetch) = fetch {
-                    // A slow lookup continues, so that the user's next try works.
-                    drop(tokio::spawn(fetch(typed)).await);
+                    run_lookup(fetch, typed).await;
                 }
                 encode(&Ok(()))
             }
+            Ok(Request::Tunnel(tunnel, request)) => encode(&self.serve_exit(tunnel, request).await),
             Err(error) => refusal(Failure::declined(chain(&error))),
         }
     }
 
     /// The tracker of the directory, if this node has the revision that the sign-in's record will name.
-    async fn tracker_to_help(
+    pub(super) async fn tracker_to_help(
         &self,
         id: DirectoryId,
         revision: u64,
@@ -244,6 +267,7 @@ impl DirectoryAccess {
             needs_help: error.needs_help(),
             may_have_password: contact.has_sent_password(),
             is_of_request: error.is_of_request(),
+            has_lost_password: error.has_lost_password(),
         }))
     }
 }

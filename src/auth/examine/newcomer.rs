@@ -88,11 +88,18 @@ impl Verifier {
             let work = deadline - now;
             Box::pin(self.directories.fetch_user_at(helper, &request.username, work)).await;
         } else {
-            // A slow lookup continues, so that the user's next try works.
-            let fetching = tokio::spawn(fetch(request.username.clone()));
-            let _ = timeout_at(deadline, fetching).await;
+            let _ = timeout_at(deadline, run_lookup(fetch, request.username.clone())).await;
         }
         Ok(self.decider.catch_up().await?)
+    }
+}
+
+/// Looks up `typed`. A slow lookup continues without its caller, so that the user's next try works.
+pub(crate) async fn run_lookup(fetch: &FetchUser, typed: SmolStr) {
+    if let Err(error) = tokio::spawn(fetch(typed)).await
+        && error.is_panic()
+    {
+        tracing::error!(%error, "the lookup of a new user failed");
     }
 }
 

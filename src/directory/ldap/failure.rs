@@ -34,6 +34,9 @@ pub enum ServerError {
     /// The connection has broken. The library says no more than that its relay has ended.
     #[error("{0} closed the connection")]
     Broken(String),
+    /// It has failed in this way after it was sent the password, and may have counted that.
+    #[error("{0} after the password was sent")]
+    PasswordLost(Box<ServerError>),
     /// It lists too many entries.
     #[error("{0} returned more than {ENTRIES_MAX} entries; narrow the search scope")]
     Endless(String),
@@ -74,6 +77,7 @@ impl ServerError {
                 Some(Condition::Rejected)
             }
             Self::Account { .. } | Self::Unable { .. } | Self::Endless(_) => None,
+            Self::PasswordLost(error) => error.condition(),
             Self::Shared(error) => error.condition(),
         }
     }
@@ -90,6 +94,7 @@ impl ServerError {
             | Self::Silent(_)
             | Self::Unanswered(_)
             | Self::Broken(_)
+            | Self::PasswordLost(_)
             | Self::Endless(_) => false,
         }
     }
@@ -105,7 +110,12 @@ impl HasFault for ServerError {
             Self::Endless(_) => Fault::Request,
             Self::Account { .. } => Fault::Lasting,
             Self::Unable { result, .. } => result_code::fault(result),
+            Self::PasswordLost(error) => error.fault(),
             Self::Shared(error) => error.fault(),
         }
+    }
+
+    fn has_lost_password(&self) -> bool {
+        matches!(self, Self::PasswordLost(_))
     }
 }

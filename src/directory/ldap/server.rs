@@ -1,9 +1,10 @@
 //! One LDAP server of a directory: its connections, and whether it answers.
 //!
-//! A firewall may silently forget a connection that was idle for a while. So an idle connection
-//! must answer a harmless search before it carries a password.
+//! A password is sent only once, so it must not go to a server that is down, or into an idle connection that a
+//! firewall has silently forgotten. Unless both have just answered, a harmless search comes first.
 
 use std::fmt;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -13,6 +14,7 @@ use ldap3::{Ldap, LdapError, LdapResult, Scope, SearchEntry};
 use rustls::ClientConfig;
 use smol_str::SmolStr;
 use tokio::time::Instant;
+use watchword_base::clock;
 use watchword_base::connect::{Dial, Wire};
 use watchword_core::directory::LdapServer;
 use watchword_core::login::attempt::Reason;
@@ -33,6 +35,8 @@ use crate::failover::{FailoverServer, ServerHealth, TimeoutCause, wait};
 const IDLE_MAX: usize = 64;
 /// How long a connection counts as alive after an answer.
 const ALIVE: Duration = Duration::from_secs(5);
+/// How long a server counts as up after an answer. Under load, no bind needs a search to find that out.
+const UP_MS: u64 = 100;
 /// Entries on one page: half of what Active Directory allows.
 pub(super) const PAGE_ENTRIES: i32 = 500;
 /// The most entries that are listed. A faulty server might never stop.
@@ -58,6 +62,8 @@ pub(super) struct Server {
     searcher: SearchConnection,
     account_bind: Mutex<Option<AccountBind>>,
     health: ServerHealth,
+    /// Until when it counts as up, in milliseconds of the monotonic clock.
+    up_until: AtomicU64,
 }
 
 /// An idle connection.
@@ -91,8 +97,13 @@ impl Server {
         dial: Dial,
         timeout: Duration,
     ) -> Self {
-        let (idle, searcher, account_bind, health) = Default::default();
-        Self { address, tls, dial, timeout, idle, searcher, account_bind, health }
+        let (idle, searcher, account_bind, health, up_until) = Default::default();
+        Self { address, tls, dial, timeout, idle, searcher, account_bind, health, up_until }
+    }
+
+    /// Whether it is at this host and port.
+    pub(super) fn is_at(&self, host: &str, port: u16) -> bool {
+        *self.address.host == *host && self.address.port == port
     }
 
     /// Whether it is asked at a port of Active Directory's global catalog.
@@ -108,23 +119,34 @@ impl Server {
         password: &str,
         asks_name: bool,
     ) -> Result<(LdapResult, Vec<SmolStr>), ServerError> {
-        if let Some(ldap) = self.reused().await {
-            match self.password_checked(ldap.bind(name, password)).await {
-                // The server may just have closed this connection and all others.
-                Err(ServerError::Broken(_)) => self.idle().clear(),
-                answered => return self.told(ldap, answered?, asks_name.then_some(name)).await,
-            }
-        }
-        let ldap = self.channel_as(None).await?;
+        let ldap = match self.reused().await {
+            Some(ldap) => ldap,
+            None => self.answering_channel().await?,
+        };
         let answered = self.password_checked(ldap.bind(name, password)).await?;
         self.told(ldap, answered, asks_name.then_some(name)).await
+    }
+
+    /// Opens a connection to a server that answers. One that hangs still accepts connections.
+    async fn answering_channel(&self) -> Result<Channel, ServerError> {
+        let was_up = self.has_just_answered();
+        let ldap = self.channel_as(None).await?;
+        if !was_up {
+            self.answered(ldap.search(ROOT)).await?;
+        }
+        Ok(ldap)
+    }
+
+    fn has_just_answered(&self) -> bool {
+        clock::in_ms(clock::monotonic()) < self.up_until.load(Ordering::Relaxed)
     }
 
     /// Returns an idle connection that is still alive. If the first one is dead, all are dropped:
     /// they have the same route.
     async fn reused(&self) -> Option<Channel> {
         let IdleConnection { ldap, answered } = self.idle().pop()?;
-        if !ldap.is_closed() && (answered.elapsed() < ALIVE || self.answers(&ldap).await) {
+        let is_alive = answered.elapsed() < ALIVE && self.has_just_answered();
+        if !ldap.is_closed() && (is_alive || self.answers(&ldap).await) {
             return Some(ldap);
         }
         self.idle().clear();
@@ -157,7 +179,10 @@ impl Server {
         match tokio::time::timeout(self.timeout, ldap.search(ROOT)).await {
             Ok(Ok(_)) => Some(Diagnosis::REACHABLE),
             Ok(Err(_)) => Diagnosis::of_server(ServerError::Broken(self.to_string())),
-            Err(_) => Diagnosis::of_server(ServerError::Gone(self.to_string())),
+            Err(_) => {
+                let gone = Diagnosis::of_server(ServerError::Gone(self.to_string()))?;
+                Some(Diagnosis { is_stalled: true, ..gone })
+            }
         }
     }
 
@@ -179,12 +204,16 @@ impl Server {
         contact::note_password_sent();
         let password_timeout = self.health.password_timeout(self.timeout);
         match self.answered_within(self.timeout, password_timeout, bind).await {
-            // If the server has lately answered no login, it gets no extra time, and the next
-            // server is asked.
+            Ok(answer) => Ok(answer),
+            // If the server has lately answered no login, it gets no extra time, and the user is not to blame.
             Err(ServerError::Silent(server)) if password_timeout > self.timeout => {
                 Err(ServerError::Unanswered(server))
             }
-            answered => answered,
+            Err(error) => {
+                // The others have the same route.
+                self.idle().clear();
+                Err(ServerError::PasswordLost(Box::new(error)))
+            }
         }
     }
 
@@ -455,6 +484,7 @@ impl Server {
         match wait(asked, if_down, if_up, || self.is_alive()).await {
             Ok(Ok(answer)) => {
                 contact::note_answer();
+                self.up_until.store(clock::in_ms(clock::monotonic()) + UP_MS, Ordering::Relaxed);
                 Ok(answer)
             }
             Ok(Err(_)) => Err(ServerError::Broken(server())),

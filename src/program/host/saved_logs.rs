@@ -33,6 +33,9 @@ pub(crate) struct ReadArgs {
     /// Filter by user
     #[arg(long)]
     user: Option<String>,
+    /// Filter sign-ins by gateway name, IP address or network
+    #[arg(long, value_name = "TEXT", requires = "sign_ins")]
+    gateway: Option<String>,
     /// Show only entries in this period, such as 7d
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     since: Option<Duration>,
@@ -110,7 +113,7 @@ pub(crate) fn read(args: &ReadArgs, config: &Path) -> Done {
         }
     };
     let since = Timestamp(args.since.map_or(0, audit::ms_ago));
-    let filter = LogFilter { user: args.user.clone(), since };
+    let filter = LogFilter { user: args.user.clone(), gateway: args.gateway.clone(), since };
     if args.sign_ins {
         let LogEntries { items, report } = logs.sign_ins(&filter)?;
         note_if_empty(&items, &report);

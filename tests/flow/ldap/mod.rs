@@ -2,6 +2,7 @@
 //! directory.
 
 mod burst;
+mod directory_outage;
 mod front;
 mod login;
 mod lookup_account;

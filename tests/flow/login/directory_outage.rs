@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
+use watchword_admin::DirectoryStatus;
 use watchword_api::{self as api, AlertCode, DirectoryHealthView, DirectoryState};
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::login::attempt::Reason;
@@ -34,7 +35,7 @@ async fn gateway(at: &Scene, name: &str) -> Nas {
     .await
 }
 
-async fn company(at: &Scene, servers: usize) -> (Nas, LdapDirectory) {
+pub(super) async fn company(at: &Scene, servers: usize) -> (Nas, LdapDirectory) {
     let directory = at.ldap_directory(servers).await;
     (gateway(at, "ad").await, directory)
 }
@@ -57,7 +58,7 @@ async fn health(at: &Scene) -> DirectoryHealthView {
 async fn passes_health_check(at: &Scene, vpn: &Nas) -> bool {
     let vpn = vpn.at(at.number());
     let answers = vpn.receive_within(AT_ONCE, &vpn.send(&Question::status())).await.is_some();
-    let reason = at.run(async |node| node.admin.lost_directory()).await;
+    let reason = at.run(async |node| DirectoryStatus::of(&node.admin).lost_directory()).await;
     assert_eq!(answers, reason.is_none(), "{reason:?}");
     answers
 }
@@ -122,16 +123,30 @@ fn burst_of_sign_ins_and_a_user_who_is_not_synced_yet_get_through() {
 }
 
 #[test]
+fn console_shows_each_nodes_way_to_the_directory() {
+    flow_of_three(async |at| {
+        let (vpn, directory) = company(&at, 1).await;
+        let mut tab = at.console("ann", "owner", &[]).await;
+        directory.drop_packets(0);
+        assert_eq!(sign_in_within(&vpn, seconds(5)).await, Some(Accepted));
+        tab.open("/directories/named/ad").await;
+        let rows: Vec<_> = tab.page.all("tr").iter().map(|row| row.text()).collect();
+        let count = |text: &str| rows.iter().filter(|row| row.contains(text)).count();
+        assert_eq!([count("Unreachable"), count("timed out"), count("Reachable")], [1, 1, 2]);
+    });
+}
+
+#[test]
 fn password_that_the_directory_may_have_is_not_passed_on() {
     flow_of_three(async |at| {
         let (vpn, directory) = company(&at, 1).await;
         directory.set_mood(LdapMood::LosesNextBind);
-        assert_eq!(vpn.try_login("jo", "first guess").await, None);
+        assert_eq!(vpn.try_login("jo", "first guess").await, Some(Rejected));
         assert_eq!(directory.senders_of("first guess"), [0]);
 
         // The same at the helper, although a third node could ask.
         directory.set_mood(LdapMood::LosesNextBind);
-        assert_eq!(vpn.try_login("jo", "second guess").await, None);
+        assert_eq!(vpn.try_login("jo", "second guess").await, Some(Rejected));
         assert_eq!(directory.senders_of("second guess").len(), 1);
         assert_eq!(sign_in_within(&vpn, AT_ONCE).await, Some(Accepted));
     });
@@ -150,7 +165,7 @@ fn request_that_arrives_twice_at_the_helper_reaches_the_directory_once() {
             at.wait(Duration::from_millis(10)).await;
         }
         at.break_connections_to(&helper).await;
-        vpn.try_to_receive(&sent).await;
+        assert_eq!(vpn.ask_again(&sent).await.code, Rejected);
         assert_eq!(directory.senders_of("a guess").len(), 1);
     });
 }

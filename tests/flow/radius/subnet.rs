@@ -4,11 +4,12 @@ use std::time::Duration;
 
 use watchword_api::{self as api, AlertCode, GatewaySecret};
 use watchword_auth::AppAnswer;
+use watchword_core::State;
 use watchword_radius::attribute::AttributeType;
 
 use crate::harness::{
-    Accepted, Nas, Outcome as _, Question, SECRET, Scene, assert_says, flow, flow_at_level,
-    flow_of_three, press, text,
+    Accepted, GapLength, Nas, Outcome as _, Question, SECRET, Scene, assert_says, flow,
+    flow_at_level, flow_of_three, press, text,
 };
 
 const PASSWORD: &str = "correct horse";
@@ -174,6 +175,85 @@ fn block_outlasts_an_applied_file_and_a_restore() {
 }
 
 #[test]
+fn block_after_the_latest_base_is_restored_from_the_journal() {
+    flow(async |at| {
+        let [stolen, other, _] = switches(&at).await;
+        let folder = at.schedule_backups().await;
+        at.perform(block("switches", stolen.address())).await.done();
+        at.restore_from(&folder, GapLength::Long).await;
+        assert_eq!([is_answered(&stolen).await, is_answered(&other).await], [false, true]);
+    });
+}
+
+#[test]
+fn restore_until_keeps_later_blocks_and_lists_them_for_the_review() {
+    flow(async |at| {
+        let [stolen, mistaken, old] = switches(&at).await;
+        at.perform(block("switches", old.address())).await.done();
+        let earlier = at.look(State::clone);
+        for gateway in [&stolen, &mistaken] {
+            at.perform(block("switches", gateway.address())).await.done();
+        }
+        let backup = at.backup().await.rewound(earlier).expect("it goes back");
+        at.wait(Duration::from_secs(120)).await;
+        at.restore(backup).await;
+        let listing = api::ListKeptRevocations { query: api::RevocationQuery::default() };
+        let kept = at.perform(listing).await.done().items;
+        let names: Vec<_> = kept.iter().map(|it| it.name.clone()).collect();
+        assert_eq!(names, [&stolen, &mistaken].map(|it| format!("switches ({})", it.address())));
+        assert!(!is_answered(&mistaken).await);
+
+        // This block is a new decision, which the review does not undo.
+        at.perform(unblock("switches", stolen.address())).await.done();
+        at.perform(block("switches", stolen.address())).await.done();
+        let kind = Some(api::RevocationKind::BlockedGateway);
+        let body = api::ReinstateSpec { all: true, kind, ..Default::default() };
+        assert_eq!(at.perform(api::UndoKeptRevocations { body }).await.done().undone, 1);
+        for (gateway, is_served) in [(&stolen, false), (&mistaken, true), (&old, false)] {
+            assert_eq!(is_answered(gateway).await, is_served, "{}", gateway.address());
+        }
+    });
+}
+
+#[test]
+fn revoking_all_secrets_names_each_gateway_that_it_cuts_off() {
+    flow(async |at| {
+        let [moved, lagging, stolen] = switches(&at).await;
+        for (gateway, name) in [(&moved, "moved"), (&lagging, "lagging"), (&stolen, "stolen")] {
+            sign_in_as(gateway, name).await;
+        }
+        at.wait(REPORTING).await;
+        rotate(&at, 3_600).await;
+        sign_in_as(&moved.knowing(NEW_SECRET), "moved").await;
+        at.wait(REPORTING).await;
+        at.perform(block("switches", stolen.address())).await.done();
+        let named = format!("moved ({}) and lagging ({}).", moved.address(), lagging.address());
+
+        let mut tab = at.console("ann", "owner", &[]).await;
+        tab.open("/applications/named/switches/secret").await;
+        assert_says(&tab, &format!("These gateways need the new secret: {named}"));
+        press(&mut tab, "Generate secret", &[("old", "revoke")]).await;
+        assert_says(&tab, &format!("A revoked secret is still used by {named}"));
+
+        // They have been cut off already.
+        let again = at.perform(api::RevokeSecret { name: "switches".to_owned() }).await.done();
+        assert!(!again.application.warnings().concat().contains("revoked secret"));
+    });
+}
+
+#[test]
+fn revoking_the_only_secret_names_its_gateways() {
+    flow(async |at| {
+        let [gateway, ..] = switches(&at).await;
+        sign_in_as(&gateway, "core").await;
+        at.wait(REPORTING).await;
+        let made = at.perform(api::RevokeSecret { name: "switches".to_owned() }).await.done();
+        let warnings = made.application.warnings().concat();
+        assert!(warnings.contains(&format!("used by core ({}).", gateway.address())), "{warnings}");
+    });
+}
+
+#[test]
 fn push_that_is_approved_after_the_block_lets_nobody_in() {
     flow(async |at| {
         at.user("jo").with_password(PASSWORD).await;
@@ -185,6 +265,8 @@ fn push_that_is_approved_after_the_block_lets_nobody_in() {
         let answered = app.answer(login, AppAnswer::Approve.into()).await;
         assert!(vpn.receive_within(REPORTING, &sent).await.is_none(), "{answered:?}");
         assert!(at.attempts().await.iter().all(|attempt| !attempt.accepted));
+        assert_eq!(at.last_reason().await, "gateway blocked");
+        assert_eq!(at.dropped("gateway_blocked"), 1);
     });
 }
 
@@ -211,8 +293,11 @@ fn console_blocks_and_unblocks_with_audit_records() {
         tab.open("/nodes/gateways/block?application=switches").await;
         assert_says(&tab, api::GATEWAY_BLOCK_ADVICE);
         press(&mut tab, "Block gateway", &[("address", stolen.address())]).await;
-        assert_says(&tab, "Blocked");
+        assert_says(&tab, "It still knows the shared secret");
+        assert_says(&tab, "Rotate secret for switches");
         assert!(!is_answered(&stolen).await);
+        tab.open("/nodes/gateways?application=switches").await;
+        assert_says(&tab, "Blocked");
         press(&mut tab, "Unblock", &[]).await;
         assert!(is_answered(&stolen).await);
         tab.open("/audit").await;

@@ -9,6 +9,7 @@ use crate::access::{Access, Holder};
 use crate::campaign::Campaign;
 use crate::client::{Client, ClientKind, SharedPolicy, WebProtocol};
 use crate::command::audit::{Audited, Subject, Target};
+use crate::command::gateway::forget_gateway::gateway_subject;
 use crate::command::{
     AddClient, Apply, ChangeNames, ChangeSettings, ChangeUser, Countable, EditClient, ExemptUser,
     GrantGroupRoles, GrantRoles, Moment, PutCampaign, PutClient, PutPolicy, PutRole, Refusal,
@@ -83,6 +84,10 @@ fn give_back(state: &mut State, at: Moment, item: &Withheld) -> Result<(), Refus
         Withheld::Key(id, key) => add_key(state, at, id, *key),
         Withheld::Token(device) => add_method(state, device, None),
         Withheld::User(user, loss) => give_back_to(state, at, user, loss),
+        Withheld::Gateway(gateway) => {
+            state.gateways.blocks.blocked.remove(&gateway);
+            Ok(())
+        }
     }
 }
 
@@ -292,6 +297,7 @@ impl Audited for Reinstate {
                 let serial = state.stored_device(id).map_or("", |token| &token.serial);
                 Subject::new(serial, Target::Devices(vec![id]))
             }
+            Withheld::Gateway(gateway) => gateway_subject(state, gateway),
             Withheld::User(user, ref loss) => {
                 let target = match *loss {
                     UserLoss::Method(device) => Target::Devices(vec![device]),

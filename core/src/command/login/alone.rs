@@ -64,8 +64,8 @@ pub(super) fn needs_cluster(state: &State, second: Proof) -> bool {
     }
 }
 
-/// Why this state would refuse a login that a deputy has accepted. Locks and blocks count only if they
-/// held at that time; the state does not know when the rest was changed.
+/// Why this state would refuse a login that a deputy has accepted. A user's locks and blocks count only
+/// if they held at that time; the state does not know when the rest was changed.
 pub(in crate::command) fn objection(
     state: &State,
     login: &Attempt,
@@ -89,6 +89,7 @@ pub(in crate::command) fn objection(
     );
     let device = state.shown_by(by).filter(|device| device.user == login.user);
     let objections = [
+        (state.blocks_sender(login.asker, login.gateway.as_deref()), Reason::GatewayBlocked),
         (!user.enabled, Reason::UserDisabled),
         (user.has_ended(time), Reason::AccountEnded),
         (!client.is_open_to(user), Reason::NotInGroup),

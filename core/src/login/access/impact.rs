@@ -10,7 +10,7 @@ use crate::id::{ClientId, UserId};
 use crate::login::access::front::Front;
 use crate::login::access::outlook::{Choices, Doubt, Outlook};
 use crate::login::access::password_source::Accounts;
-use crate::login::access::{Origin, Situation, Waiver};
+use crate::login::access::{Origin, Situation};
 use crate::login::attempt::Asker;
 use crate::login::lockout::admission::Entrance;
 use crate::state::State;
@@ -28,6 +28,8 @@ pub struct PastLogin<'a> {
     pub address: &'a str,
     /// The second factor that the user showed, if that is known.
     pub factor: Option<Factor>,
+    /// Whether its RADIUS gateway signs its requests. `None`: as any gateway of the client does.
+    pub gateway_signs: Option<bool>,
 }
 
 /// How a change affects a login. The worst comes first.
@@ -122,8 +124,21 @@ impl PastLogin<'_> {
         }
         // Elsewhere, the password counts as a wrong passcode.
         let is_typed = after.front(Asker::Client(self.client)) != Front::NoText;
-        let is_taken_for_passcode = is_typed && needs_passcode(client, outlook);
+        let is_taken_for_passcode = is_typed && self.needs_passcode(client, outlook);
         (is_api || is_taken_for_passcode).then_some(PasswordMismatch::Unexpected)
+    }
+
+    /// Whether it needs a second factor with this outlook if `client` has no primary authentication. Then only
+    /// a signed request proves the name on which a waiver rests.
+    fn needs_passcode(&self, client: &Client, outlook: &Outlook) -> bool {
+        match (outlook, &client.kind) {
+            (Outlook::SecondFactor(_), _) => true,
+            (Outlook::Waived(_), ClientKind::Radius(radius)) => {
+                radius.require_message_authenticator != Requirement::Yes
+                    && !self.gateway_signs.unwrap_or(radius.capabilities.signs)
+            }
+            _ => false,
+        }
     }
 
     /// Whether the user can continue as before. Recovery codes are no method for every day.
@@ -167,18 +182,5 @@ impl PastLogin<'_> {
             doubt => doubt,
         };
         Some((outlook, doubt))
-    }
-}
-
-/// Whether a sign-in with this outlook needs a second factor if `client` has no primary authentication. Then
-/// only a signed request proves the name on which a waiver rests.
-fn needs_passcode(client: &Client, outlook: &Outlook) -> bool {
-    match (outlook, &client.kind) {
-        (Outlook::SecondFactor(_), _) => true,
-        (Outlook::Waived(waiver), ClientKind::Ldap(_)) => *waiver != Waiver::UnknownUser,
-        (Outlook::Waived(_), ClientKind::Radius(radius)) => {
-            radius.require_message_authenticator != Requirement::Yes && !radius.capabilities.signs
-        }
-        _ => false,
     }
 }

@@ -1,10 +1,10 @@
 //! A journal adds to the record and takes rights away. It gives none.
 
 use watchword_core::command::{
-    AddDevice, ChallengeReport, DeleteUser, ErasePerson, FirstProof, Proof, RedeemLogin,
-    RemoveClient, RevokeDevice,
+    AddDevice, BlockGateway, ChallengeReport, DeleteUser, ErasePerson, FirstProof, Proof,
+    RedeemLogin, RemoveClient, RevokeDevice,
 };
-use watchword_core::gateway::GatewayIdentity;
+use watchword_core::gateway::{GatewayIdentity, RadiusGateway};
 use watchword_core::history::record::Record;
 use watchword_core::login::attempt::Attempt;
 use watchword_core::login::memory::redemption::Redemption;
@@ -184,6 +184,23 @@ fn the_cluster_says_which_logins_it_would_have_refused() {
     done(&mut cluster, block(1));
     done(&mut cluster, journal);
     assert_eq!(latest(&cluster).alone.expect("it is marked").objection, None, "blocked later");
+}
+
+#[test]
+fn offline_sign_in_through_a_gateway_that_was_blocked_meanwhile_is_a_conflict() {
+    let sender = [10, 0, 0, 1];
+    for (blocked, objection) in [(sender, Some(Reason::GatewayBlocked)), ([10, 0, 0, 2], None)] {
+        let mut cluster = leased();
+        let mut fork = alone(&cluster);
+        let gateway = Some(GatewayIdentity::at(sender.into()).into());
+        let login = LoginClaim { gateway, ..claim(&fork, passcode(2, odd(&cluster))) };
+        assert_eq!(outcome(&mut fork, login), ACCEPTED);
+        let blocked = RadiusGateway { client: client_id(1), address: blocked.into() };
+        done(&mut cluster, BlockGateway(blocked));
+        done(&mut cluster, journal_of(&mut fork));
+        assert_eq!(latest(&cluster).alone.expect("it is marked").objection, objection);
+        assert_eq!(lease_of(&cluster, LISBON).last_objection.is_some(), objection.is_some());
+    }
 }
 
 #[test]

@@ -224,7 +224,7 @@ proptest! {
                 (_, Reality::ByOneOf(factors)) if factor.is_some_and(|it| factors.contains(&it)) => None,
                 (_, Reality::ByOneOf(_)) => Some(Effect::NeedsOtherMethod),
             };
-            let login = PastLogin { client: client_id(client), user: Some(user_id(n)), address, factor };
+            let login = PastLogin { client: client_id(client), user: Some(user_id(n)), address, factor, gateway_signs: None };
             let impact = login.impact(&before.state, &foreseen, &Accounts::new(), now);
             prop_assert_eq!(impact.as_ref().map(|it| it.effect), happened, "{:?}: {:?}, {:?}", impact, was, is);
         }

@@ -4,7 +4,7 @@ use ipnet::IpNet;
 use watchword_core::login::attempt::Attempt;
 
 /// What somebody has typed to find the attempts through a gateway.
-pub(super) enum GatewayFilter<'a> {
+pub enum GatewayFilter<'a> {
     /// All gateways in a network.
     Network(IpNet),
     /// A whole name or an address. As a part, `sw-1` would find `sw-17`, too.
@@ -12,11 +12,13 @@ pub(super) enum GatewayFilter<'a> {
 }
 
 impl<'a> GatewayFilter<'a> {
-    pub(super) fn new(typed: &'a str) -> Self {
+    /// Reads what was typed.
+    pub fn new(typed: &'a str) -> Self {
         typed.trim().parse().map_or(Self::One(typed), Self::Network)
     }
 
-    pub(super) fn takes(&self, attempt: &Attempt) -> bool {
+    /// Whether `attempt` has come through such a gateway.
+    pub fn takes(&self, attempt: &Attempt) -> bool {
         let Some(gateway) = &attempt.gateway else { return false };
         match self {
             Self::Network(network) => gateway.addresses().any(|address| network.contains(&address)),

@@ -127,8 +127,8 @@ fn show(review: &RestoreReview, format: FormatArgs) -> Done {
     }
     heading("3. Repeat other changes")?;
     print_line(&format!(
-        "Secrets, methods, passwords and exemptions are as before the gap. Check {}, {}, and the API \
-         keys for sign-ins, SCIM and mirrors, which are not on hold.",
+        "Secrets, gateway blocks, methods, passwords and exemptions are as before the gap. Check {}, {}, \
+         and the API keys for sign-ins, SCIM and mirrors, which are not on hold.",
         counted(review.applications, "application"),
         counted(review.exemptions, "exemption"),
     ))?;

@@ -8,6 +8,7 @@
 pub(super) mod message;
 mod name;
 
+use std::io;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use watchword_base::connect::Wire;
@@ -72,6 +73,29 @@ impl Directories {
         let (server, wire) = client.first_answer(&servers, open).await?;
         let server = ConnectedServer(Arc::downgrade(&client.shared(&servers, server)?));
         Ok(DirectoryConnection { wire, server })
+    }
+
+    /// Connects to one server of `directory` for another node, which then speaks TLS and LDAP itself.
+    ///
+    /// # Errors
+    /// When the directory has no such server, or that cannot be reached in time.
+    #[compiled_here]
+    pub async fn dial_server(
+        &self,
+        id: DirectoryId,
+        directory: &Directory,
+        host: &str,
+        port: u16,
+    ) -> io::Result<Wire> {
+        let client = self.ldap_client(id, directory).map_err(io::Error::other)?;
+        let mut listed = client.locator.location().servers.iter();
+        let is_known = listed.any(|server| *server.host == *host && server.port == port)
+            || client.servers().await.iter().any(|server| server.is_at(host, port));
+        if !is_known {
+            return Err(io::Error::other(DirectoryError::NoServer(directory.name.clone())));
+        }
+        let timeout = client.locator.location().timeout;
+        tokio::time::timeout(timeout, (self.dial)(host.into(), port)).await?
     }
 
     /// Finds out whom the bind name `name` means, and connects to the server that has said so.

@@ -41,6 +41,22 @@ impl Lagging {
     }
 }
 
+/// The gateways of `client` that were served `before` its secret was replaced without an overlap, and are not `after`.
+pub(crate) fn cut_off_by(
+    before: &State,
+    after: &State,
+    client: ClientId,
+    now: Timestamp,
+) -> Vec<SecretSender> {
+    let is_cut_off = |&gateway: &RadiusGateway| {
+        !before.gateways().blocks.has(gateway)
+            && before.gateway_secret(gateway, now) != Some(SecretStatus::Invalid)
+            && after.gateway_secret(gateway, now) != Some(SecretStatus::Current)
+    };
+    let gateways = before.gateways().coverage.of_client(client);
+    gateways.filter(is_cut_off).map(|gateway| sender(before, gateway)).collect()
+}
+
 /// One alert for each application whose previous secret expires soon, while gateways may need it.
 pub fn alerts(state: &State, now: Timestamp) -> impl Iterator<Item = AlertView> {
     state.clients().filter_map(move |(id, client)| {

@@ -3,17 +3,18 @@
 //! Their number grows with users, applications and methods, but not with sign-ins or addresses.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::net::IpAddr;
 
 use ipnet::IpNet;
 use smol_str::SmolStr;
 use watchword_admin_kit::caller::owner::Transition;
 use watchword_api::{ReasonCode, SignInStage};
+use watchword_core::client::FirstFactor;
 use watchword_core::format::LoginPreview;
 use watchword_core::id::{ClientId, DeviceId, UserId};
 use watchword_core::login::access::front::Front;
-use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
+use watchword_core::login::attempt::{Acceptance, Asker, Attempt, Reason, Verdict};
 use watchword_core::time::Timestamp;
 
 /// Unknown names that are told apart, if they were accepted. Further ones count as one.
@@ -28,6 +29,8 @@ pub(super) struct Selection {
     clients: Vec<ClientId>,
     /// Those of them at which the change can decide whose password is checked.
     with_other_sources: Vec<ClientId>,
+    /// Those at which it matters whether a gateway signs, each with the gateways that do.
+    signing_gateways: BTreeMap<ClientId, BTreeSet<IpAddr>>,
     /// The trusted and denied networks, before and after the change. The smallest comes first.
     networks: Vec<IpNet>,
     since: Timestamp,
@@ -53,7 +56,9 @@ impl Selection {
             old != new
         };
         let with_other_sources = clients.iter().copied().filter(changes_sources).collect();
-        Self { clients, with_other_sources, networks, since }
+        let signing = |id: &ClientId| Some((*id, signing_gateways(change, *id)?));
+        let signing_gateways = clients.iter().filter_map(signing).collect();
+        Self { clients, with_other_sources, signing_gateways, networks, since }
     }
 
     /// The smallest network that has `address`. Networks are nested or disjoint, so all addresses
@@ -67,12 +72,27 @@ impl Selection {
     }
 }
 
+/// The gateways of the RADIUS client `id` that sign their requests. `None`: the change leaves it its primary
+/// authentication, so that does not matter.
+fn signing_gateways(change: &Transition, id: ClientId) -> Option<BTreeSet<IpAddr>> {
+    let old = change.before.client(id).filter(|it| it.radius().is_some())?;
+    let new = change.after.client(id)?;
+    if old.policy.first_factor == FirstFactor::None || new.policy.first_factor != FirstFactor::None
+    {
+        return None;
+    }
+    let known = change.after.capabilities_of(id).into_iter();
+    Some(known.filter(|(_, shown)| shown.signs).map(|(address, _)| address.addr()).collect())
+}
+
 /// Sign-ins on which a change has the same effect.
 #[derive(PartialEq, Eq, Hash)]
 pub(super) struct Case {
     pub(super) client: ClientId,
     pub(super) who: Who,
     pub(super) method: Option<Method>,
+    /// Whether the gateway signs its requests, if that matters and is known.
+    pub(super) gateway_signs: Option<bool>,
     /// See [`Selection::network_of`].
     network: Option<usize>,
 }
@@ -129,8 +149,34 @@ impl Cases {
         self.steps.insert(attempt);
     }
 
+    /// Whether [`Self::see_whole`] must get this attempt, because its gateway matters.
+    pub(super) fn needs_whole(&self, login: &LoginPreview<'_>) -> bool {
+        login.asker.client().is_some_and(|id| self.selection.signing_gateways.contains_key(&id))
+    }
+
     /// Counts an attempt, if it matters.
     pub(super) fn see(&mut self, login: &LoginPreview<'_>) {
+        self.count(login, None);
+    }
+
+    /// The same with its whole record.
+    pub(super) fn see_whole(&mut self, number: u64, attempt: &Attempt) {
+        let login = LoginPreview {
+            number,
+            time: attempt.time,
+            asker: attempt.asker,
+            user: attempt.user,
+            username: attempt.username.as_bytes().into(),
+            remote: attempt.remote.as_bytes().into(),
+            verdict: attempt.verdict,
+        };
+        let signing = login.asker.client().and_then(|id| self.selection.signing_gateways.get(&id));
+        let gateway = attempt.gateway.as_ref().zip(signing);
+        let signs = gateway.map(|(gateway, signing)| signing.contains(&gateway.address));
+        self.count(&login, signs);
+    }
+
+    fn count(&mut self, login: &LoginPreview<'_>, gateway_signs: Option<bool>) {
         let is_step = !self.steps.is_empty() && self.steps.remove(&login.number);
         let Asker::Client(client) = login.asker else { return };
         if is_step
@@ -152,7 +198,8 @@ impl Cases {
             Verdict::Accepted(by) => by.device().map(Method::Other),
             Verdict::Refused(_) => None,
         };
-        let tally = self.tallies.entry(Case { client, who, method, network }).or_default();
+        let case = Case { client, who, method, gateway_signs, network };
+        let tally = self.tallies.entry(case).or_default();
         tally.add(Tally { count: 1, last: login.time });
     }
 
@@ -216,6 +263,7 @@ mod tests {
         Cases::new(Selection {
             clients: vec![VPN],
             with_other_sources: Vec::new(),
+            signing_gateways: BTreeMap::new(),
             networks,
             since: Timestamp(100),
         })

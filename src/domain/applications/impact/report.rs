@@ -105,7 +105,8 @@ impl Comparison {
             users.extend(user);
             report.sign_ins += tally.count;
             let factor = case.method.and_then(|method| factor_of(before, method));
-            let login = PastLogin { client: case.client, user, address, factor };
+            let gateway_signs = case.gateway_signs;
+            let login = PastLogin { client: case.client, user, address, factor, gateway_signs };
             let Some(impact) = login.impact(before, after, accounts, self.now) else { continue };
             let reason = reason_of(&impact, self.user(&who));
             let finding = findings.entry((effect_of(impact.effect), who)).or_default();

@@ -165,14 +165,19 @@ impl Previews {
 /// Adds these records to `cases`. Blocks.
 fn read_step(cluster: &Cluster, records: Range<u64>, cases: Cases) -> Result<Cases, HistoryError> {
     let cases = RefCell::new(cases);
-    // The beginning of a sign-in's record says enough, so none is wanted in full.
+    // The beginning of a sign-in's record mostly says enough, so few are wanted in full.
     let count = |login: &LoginPreview<'_>| {
-        cases.borrow_mut().see(login);
-        false
+        let needs_whole = cases.borrow().needs_whole(login);
+        if !needs_whole {
+            cases.borrow_mut().see(login);
+        }
+        needs_whole
     };
     cluster.visit_some_history(records, Order::NewestFirst, None, count, |_, record| {
-        if let Record::WentOn { attempt, .. } = record {
-            cases.borrow_mut().note_step(attempt);
+        match record {
+            Record::WentOn { attempt, .. } => cases.borrow_mut().note_step(attempt),
+            Record::Attempt { number, attempt } => cases.borrow_mut().see_whole(number, &attempt),
+            Record::Explained { .. } | Record::Event(_) | Record::Signed(_) => {}
         }
         ControlFlow::Continue(())
     })?;

@@ -50,6 +50,10 @@ fn wording(state: &State, item: &Withheld) -> Wording {
             let serial = state.stored_device(*id).map_or("", |token| &token.serial);
             of(Kind::Method, serial, "Hardware token deleted")
         }
+        Withheld::Gateway(gateway) => {
+            let name = format!("{} ({})", client_name(state, gateway.client), gateway.address);
+            of(Kind::BlockedGateway, &name, "Gateway blocked")
+        }
         Withheld::User(user, loss) => {
             let (kind, change) = user_wording(state, loss);
             (kind, username(state, *user), change)

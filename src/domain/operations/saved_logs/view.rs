@@ -18,6 +18,8 @@ use super::reader::{LogReport, SavedLogs};
 pub struct LogFilter {
     /// Only those about the user with this name.
     pub user: Option<String>,
+    /// Only the sign-ins through the gateway with this name or address, or in this network.
+    pub gateway: Option<String>,
     /// Only those from this time on.
     pub since: Timestamp,
 }
@@ -55,8 +57,10 @@ impl SavedLogs {
     /// When the filter's user name is invalid.
     pub fn sign_ins(&mut self, filter: &LogFilter) -> Result<LogEntries<AttemptView>> {
         let owner = self.owner(filter)?;
+        let gateway = filter.gateway.as_deref().map(attempt::GatewayFilter::new);
         let is_wanted = |it: &Attempt| {
             it.asker.is_login()
+                && gateway.as_ref().is_none_or(|gateway| gateway.takes(it))
                 && owner.as_ref().is_none_or(|owner| owner.has_signed_in(it.user, &it.username))
         };
         let (mut found, mut continued, mut texts) = (Vec::new(), BTreeSet::new(), BTreeMap::new());

@@ -181,6 +181,12 @@ fn other_changes(review: &RestoreReview, alerts: &[AlertView]) -> Card {
             "applications",
         ),
         row(
+            "Did you block a gateway?",
+            "It is served again. Block it, and rotate its application’s secret.",
+            "View gateways".to_owned(),
+            "nodes/gateways",
+        ),
+        row(
             "Did you revoke a key for sign-ins, SCIM or a mirror?",
             "It works again, because such keys are not on hold.",
             "View API keys".to_owned(),

@@ -49,7 +49,7 @@ fn saved((file, backup): &(PathBuf, Backup)) -> [usize; 2] {
     let mut logs = SavedLogs::find(file, backup).expect("they open").expect("there are logs");
     let report = logs.verify();
     assert!(report.problems.is_empty(), "{report:?}");
-    let all = LogFilter { user: None, since: Timestamp(0) };
+    let all = LogFilter { user: None, gateway: None, since: Timestamp(0) };
     let changes = logs.changes(&all).done().items;
     let sign_ins = logs.sign_ins(&all).done().items;
     [sign_ins.len(), changes.iter().filter(|it| it.action == "user.add").count()]
@@ -149,5 +149,20 @@ fn leader_advances_the_measured_time_by_its_steady_clock() {
         at.wait(minutes(63)).await;
         let elapsed_ms = at.look(measured).ms_since(before);
         assert!((MEASURED_TIME_STEP_MS..MEASURED_TIME_STEP_MS * 11 / 10).contains(&elapsed_ms));
+    });
+}
+
+#[test]
+fn saved_sign_ins_are_filtered_by_gateway() {
+    flow(async |at| {
+        let folder = tempfile::tempdir().expect("a folder");
+        let (vpn, _) = office(&at).await;
+        let (file, backup) = back_up(&at, folder.path()).await;
+        let mut logs = SavedLogs::find(&file, &backup).expect("they open").expect("there are logs");
+        let network = format!("{}/32", vpn.address());
+        for (gateway, count) in [(vpn.address(), 1), (&network, 1), ("203.0.113.9", 0), ("x", 0)] {
+            let filter = LogFilter { user: None, gateway: text(gateway), since: Timestamp(0) };
+            assert_eq!(logs.sign_ins(&filter).done().items.len(), count, "{gateway}");
+        }
     });
 }

@@ -5,7 +5,9 @@ use watchword_api::{self as api, LoginSpec, LoginState};
 
 use super::member::PASSWORD;
 use super::{change, lines};
-use crate::harness::{Accepted, Outcome as _, Question, Rejected, Scene, flow, minutes, text};
+use crate::harness::{
+    Accepted, Nas, Outcome as _, Question, Rejected, SECRET, Scene, flow, minutes, text,
+};
 
 const UNEXPECTED: [&str; 1] = ["jo loses-access password-unexpected"];
 const EXEMPTION: &str = "unenrolled:7d";
@@ -42,6 +44,29 @@ fn a_gateway_that_does_not_sign_also_denies_exempt_users() {
         assert_eq!(vpn.ask(&unsigned()).await.code, Accepted);
         assert_eq!(turn_off(&at, "vpn").await, [NEWCOMER]);
         assert_eq!(vpn.ask(&unsigned()).await.code, Rejected);
+    });
+}
+
+#[test]
+fn where_only_some_gateways_sign_exempt_users_of_the_others_are_denied() {
+    flow(async |at| {
+        let new = Nas::start(&at, "new").await;
+        let old = Nas::start(&at, "old").await;
+        let addresses = vec![new.address().to_owned(), old.address().to_owned()];
+        let mut body = api::ClientSpec::radius("vpn".to_owned(), addresses, SECRET.to_owned());
+        body.policy.exempt = text(EXEMPTION);
+        at.perform(api::AddApplication { body }).await.done();
+        for name in ["newcomer", "signed"] {
+            at.user(name).with_password(PASSWORD).await;
+        }
+        let unsigned = || Question::login("newcomer", PASSWORD).unsigned();
+        assert_eq!(new.login("signed", PASSWORD).await, Accepted);
+        assert_eq!(old.ask(&unsigned()).await.code, Accepted);
+        at.wait(minutes(1)).await;
+
+        assert_eq!(turn_off(&at, "vpn").await, [NEWCOMER]);
+        assert_eq!(new.login("signed", PASSWORD).await, Accepted);
+        assert_eq!(old.ask(&unsigned()).await.code, Rejected);
     });
 }
 

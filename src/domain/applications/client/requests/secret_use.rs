@@ -17,7 +17,7 @@ use watchword_core::time::Timestamp;
 
 use super::sighting::{Seen, Sighting, own_requests};
 use super::{ClusterSightings, sightings};
-use crate::gateway::secret::Lagging;
+use crate::gateway::secret::{Lagging, cut_off_by};
 
 /// Which secret of the client `name` stays valid beside the one that `change` brings. Only two can
 /// count, so a secret that no gateway has ever used gives way to the one before it.
@@ -93,10 +93,22 @@ pub(super) fn lagging(
     lagging
 }
 
-/// Whom an edit of the application `id` has cut off by ending its previous secret.
+/// Whom an edit of the application `id` has cut off by ending a secret.
 pub(crate) fn revocation_warning(before: &State, after: &State, id: ClientId) -> Option<Advice> {
     if after.client(id)?.previous_secret_until().is_some() {
         return None;
+    }
+    let current = |state: &State| state.client(id)?.radius()?.secret.fingerprint();
+    if current(before) != current(after) {
+        let cut_off = cut_off_by(before, after, id, clock::now());
+        if cut_off.is_empty() {
+            return None;
+        }
+        let text = format!(
+            "A revoked secret is still used by {}. They now fail until they have the new secret.",
+            SecretSender::listed(&cut_off)
+        );
+        return Some(text.into());
     }
     let warning = Lagging::of(before, id, clock::now()).warning()?;
     Some(format!("{warning} They now fail until they have the current secret.").into())

@@ -3,10 +3,11 @@
 use askama::Template;
 use axum::extract::Path;
 use watchword_api::{
-    ClientSetup, ClientType, ClientView, ClientWithSecret, HIDDEN_SECRET, Recipe, RenewSecret,
-    RevokePreviousSecret, RevokeSecret, SetupValue, ShowApplicationSetup, ShowLatestRequests,
+    ClientSetup, ClientType, ClientView, ClientWithSecret, GatewayQuery, HIDDEN_SECRET,
+    ListGateways, Recipe, RenewSecret, RevokePreviousSecret, RevokeSecret, SecretSender,
+    SetupValue, ShowApplicationSetup, ShowLatestRequests,
 };
-use watchword_sign_in::PageResult;
+use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::application::{adfs, page_of, requests, web};
 use crate::console::component::{
@@ -110,8 +111,9 @@ pub(super) async fn renew_secret(Path(name): Path<String>, cx: ConsoleRequest) -
     let old = Field::radios("old", "Current secret", choices).value("keep").hint(
         "Revoke it if it may have leaked. Systems that use it fail until they have the new secret.",
     );
+    let users = secret_users(&cx, &name).await?;
     let form = Form::new(&cx, "Generate secret", [old]).back(page_of(&name));
-    let view = View::new(format!("Rotate secret for {name}"));
+    let view = View::new(format!("Rotate secret for {name}")).with_all(users);
     cx.ask(view.with(Card::of(form)), async {
         if cx.form().get("old") == "revoke" {
             let made = cx.call(RevokeSecret { name: name.clone() }).await?;
@@ -123,6 +125,18 @@ pub(super) async fn renew_secret(Path(name): Path<String>, cx: ConsoleRequest) -
             .await
     })
     .await
+}
+
+/// Names the gateways that need the new secret of the application `name`, if there are any.
+async fn secret_users(cx: &ConsoleRequest, name: &str) -> Result<Option<Text>, PageError> {
+    let query = GatewayQuery { application: Some(name.to_owned()), ..GatewayQuery::default() };
+    let Some(listed) = cx.call_if_allowed(ListGateways { query }).await? else { return Ok(None) };
+    let served = listed.gateways.into_iter().filter(|gateway| !gateway.is_blocked);
+    let senders: Vec<_> = served
+        .map(|it| SecretSender { from: it.address, name: it.name, time: String::new() })
+        .collect();
+    let text = format!("These gateways need the new secret: {}.", SecretSender::listed(&senders));
+    Ok((!senders.is_empty()).then(|| Text::new(text)))
 }
 
 pub(super) async fn revoke_previous_secret(

@@ -1,9 +1,12 @@
 //! Blocks one gateway of an application, and unblocks it.
 
-use watchword_api::{BlockGateway, GATEWAY_BLOCK_ADVICE, UnblockGateway};
+use watchword_api::{
+    BlockGateway, ClientType, GATEWAY_BLOCK_ADVICE, ShowApplication, UnblockGateway,
+};
 use watchword_sign_in::PageResult;
 
 use super::page_of;
+use crate::console::application::page_of as application_page;
 use crate::console::component::{Action, Card, Field, Form, Text, Tone, View};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::address;
@@ -29,8 +32,15 @@ pub(super) async fn block(cx: ConsoleRequest) -> PageResult {
         .with(Card::of(form));
     cx.ask(view, async {
         let address = cx.form().get("address").trim().to_owned();
-        cx.call(BlockGateway { application, address }).await?;
-        cx.done(&page, "Gateway blocked. If it was stolen, also replace its secret.")
+        cx.call(BlockGateway { application: application.clone(), address }).await?;
+        let shown = cx.call_if_allowed(ShowApplication { name: application.clone() }).await?;
+        if shown.is_some_and(|shown| shown.record.kind == ClientType::Radius) {
+            let rotation = format!("{}/secret", application_page(&application));
+            let news = "Gateway blocked. It still knows the shared secret. If it was stolen, rotate \
+                        the secret now.";
+            return cx.done(&rotation, news);
+        }
+        cx.done(&page, "Gateway blocked. If it was stolen, also replace its secret or certificate.")
     })
     .await
 }
