@@ -111,6 +111,7 @@ impl Handler<api::ApplyConfiguration> for Dispatcher {
             warning::of_unapplied(&change.after, configuration),
             warning::of_applications(&drafting, &change, configuration, &plan.changes).await?,
             warning::of_sources(admin, &change, &plan.changes).await,
+            warning::of_outage_plans(&change),
             setting::warnings(change.before, change.after).await?,
         ]
         .concat();

@@ -9,7 +9,7 @@ use watchword_core::outage::OutagePlan;
 use crate::operation::operations;
 use crate::state_word::state_words;
 use crate::wire::{Json, NoContent};
-use crate::{NoFields, Page, Paged, TestLogin, TestReport};
+use crate::{NoFields, Page, Paged, TestLogin, TestReport, listed};
 
 /// The hours that an emergency may last.
 pub const OUTAGE_HOURS: RangeInclusive<u32> = OutagePlan::HOURS;
@@ -190,6 +190,20 @@ pub struct OutagePlanView {
 }
 
 impl OutagePlanView {
+    /// The warning about the password hashes that the plan `next` would delete.
+    pub fn hash_loss(&self, next: &OutagePlanSpec) -> Option<String> {
+        let is_kept = |group: &&String| next.groups.iter().any(|it| it.trim() == group.as_str());
+        let groups = self.plan.as_ref()?.groups.iter();
+        let removed: Vec<_> = groups.filter(|group| !is_kept(group)).collect();
+        (!removed.is_empty()).then(|| {
+            format!(
+                "Removing {} from the plan deletes the password hashes of members who are in no other \
+                 group of it. Only a sign-in with the directory stores them again.",
+                listed(&removed, "and")
+            )
+        })
+    }
+
     /// The emergency that is active now.
     pub fn active_emergency(&self) -> Option<&EmergencyView> {
         self.emergency.as_ref().filter(|emergency| emergency.end_cause.is_none())

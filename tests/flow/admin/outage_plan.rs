@@ -292,6 +292,17 @@ fn emergency_starts_only_in_an_outage_and_is_shown_and_reported() {
             assert_says(&tab, words);
         }
 
+        tab.open(&format!("{PAGE}/edit")).await;
+        press(&mut tab, "Save", &[("groups", "sales")]).await;
+        assert_says(&tab, "Removing on-call from the plan deletes");
+        assert_eq!(shown(&at).await.plan, Some(on_call()));
+        let file = "[outage_plans.ad]\ngroups = ['sales']\napplications = ['vpn']";
+        let configuration = toml::from_str(file).expect("TOML");
+        let body = ConfigurationSpec { configuration, ..ConfigurationSpec::default() };
+        let preview = api::ApplyConfiguration { query: DryRun { dry_run: true }, body };
+        let warnings = at.perform(preview).await.done().warnings;
+        assert!(warnings.iter().any(|it| it.contains("hashes of 1 of")), "{warnings:?}");
+
         tab.open(&format!("{PAGE}/end")).await;
         press(&mut tab, "End emergency", &[]).await;
         assert_says(&tab, "ended by an administrator");

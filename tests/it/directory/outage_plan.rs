@@ -42,6 +42,14 @@ fn an_emergency_is_started_and_ended_on_the_host_while_the_directory_is_down() {
     assert!(outage("start corp").done().contains("active since"));
     assert!(node.cli(&["alert", "list"]).stdout.contains("outage plan"));
     outage("start corp").refused();
+    node.cli(&["group", "add", "extra"]).done();
+    assert!(outage("set corp --group extra --application vpn").refused().contains("Removing on-call"));
+    let longer = outage("set corp --group extra --application vpn --yes");
+    assert!(longer.stderr.contains("still ends at"), "{longer}");
+    let shown = outage("show corp").done();
+    let since = shown.trim_end().rsplit(' ').next().expect("a time");
+    node.cli(&["sign-ins", "--since", since]).done();
+    assert!(outage("drill corp nobody").refused().contains("not found"));
     outage("end corp").done();
     assert_eq!(outage("show corp --format json").json()["emergency"]["end_cause"], "stopped");
     outage("remove corp").done();

@@ -4,17 +4,17 @@ use clap::{Args, Subcommand};
 use watchword_api::{
     EndEmergency, ListOutageUsers, NoFields, OUTAGE_PLAN_RISK, OutagePlanSpec, OutagePlanView,
     OutageTrigger, OutageUser, OutageUserQuery, OutageUserStatus, RemoveOutagePlan, RunOutageDrill,
-    SetOutagePlan, ShowOutagePlan, StartEmergency, quoted,
+    SetOutagePlan, ShowOutagePlan, ShowUser, StartEmergency, quoted,
 };
 
 use crate::client::connection::Connection;
 use crate::command::applications::test_login::converse;
-use crate::terminal::confirm::YesArgs;
+use crate::terminal::confirm::{YesArgs, can_ask};
 use crate::terminal::output::{
-    Format, FormatArgs, Listing, counted, print_line, print_note, properties, table,
+    Format, FormatArgs, Listing, counted, print_exactly, print_line, print_note, properties, table,
 };
 use crate::terminal::value_parser::words;
-use crate::{Done, NodeArgs};
+use crate::{Done, Failure, NodeArgs};
 
 #[derive(Subcommand)]
 pub enum OutageCommand {
@@ -56,7 +56,8 @@ pub struct ShowArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  \
     watchword directory outage set corp --group on-call --application vpn\n\n\
-    This replaces the whole plan: an omitted option returns to its default.")]
+    This replaces the whole plan: an omitted option returns to its default, and an omitted group loses its \
+    password hashes.")]
 pub struct SetArgs {
     #[command(flatten)]
     target: Target,
@@ -75,6 +76,8 @@ pub struct SetArgs {
     /// Lifetime of a stored password hash, from 1 to 90 days
     #[arg(long, value_name = "NUMBER", default_value_t = OutagePlanSpec::default().password_days)]
     password_days: u32,
+    #[command(flatten)]
+    yes: YesArgs,
     #[command(flatten)]
     format: FormatArgs,
 }
@@ -131,7 +134,7 @@ pub struct StartArgs {
 pub(super) fn run(command: OutageCommand) -> Done {
     match command {
         OutageCommand::Show(ShowArgs { target: Target { name, node }, format }) => {
-            format.print(&node.call(ShowOutagePlan { name })?, describe)
+            show(&node.call(ShowOutagePlan { name })?, format)
         }
         OutageCommand::Set(args) => set(args),
         OutageCommand::Remove(RemoveArgs { target: Target { name, node }, yes }) => {
@@ -145,6 +148,8 @@ pub(super) fn run(command: OutageCommand) -> Done {
         OutageCommand::Users(args) => users(args),
         OutageCommand::Drill(DrillArgs { target: Target { name, node }, user, application }) => {
             let node = Connection::open(&node)?;
+            require_plan(&node, &name)?;
+            node.call(ShowUser { user: user.clone() })?;
             converse(&user, application.as_deref(), |body| {
                 node.call(RunOutageDrill { name: name.clone(), body })
             })
@@ -157,23 +162,67 @@ pub(super) fn run(command: OutageCommand) -> Done {
     }
 }
 
+fn show(view: &OutagePlanView, format: FormatArgs) -> Done {
+    format.print(view, describe)?;
+    match &view.emergency {
+        Some(emergency) if format.format == Format::Table => print_exactly(&format!(
+            "to see the sign-ins since it started, run: watchword sign-ins --since {}",
+            emergency.since
+        )),
+        Some(_) | None => Ok(()),
+    }
+}
+
 fn set(args: SetArgs) -> Done {
-    let SetArgs { target, groups, applications, start, hours, password_days, format } = args;
+    let SetArgs { target, groups, applications, start, hours, password_days, yes, format } = args;
     let body = OutagePlanSpec { groups, applications, start, hours, password_days };
-    let view = target.node.call(SetOutagePlan { name: target.name, body })?;
+    let node = Connection::open(&target.node)?;
+    let before = node.call(ShowOutagePlan { name: target.name.clone() })?;
+    let loss = before.hash_loss(&body);
+    if let Some(loss) = &loss {
+        // During an outage, nothing brings the hashes back, so a script must confirm, too.
+        if before.active_emergency().is_some() && !yes.is_given() && !can_ask() {
+            return Err(Failure::new(format!(
+                "an emergency is active. {loss} Name each group to keep, or add --yes"
+            )));
+        }
+        yes.ask(|| Ok(format!("{loss} Replace the plan?")))?;
+    }
+    let view = node.call(SetOutagePlan { name: target.name, body })?;
     format.print(&view, describe)?;
-    if format.format == Format::Table {
-        print_note(&format!(
+    if let Some(loss) = &loss {
+        print_note(loss);
+    }
+    match view.active_emergency() {
+        Some(emergency) if before.plan.is_some_and(|plan| plan.hours < hours) => print_note(&format!(
+            "the active emergency still ends at {}; for more time, end it and start another",
+            emergency.until
+        )),
+        None if format.format == Format::Table => print_note(&format!(
             "a user is ready after the next sign-in with the directory password; to check, run: \
              watchword directory outage users {}",
             quoted(&view.directory)
-        ));
+        )),
+        Some(_) | None => {}
     }
     Ok(())
 }
 
+/// Fails before a command asks for anything.
+fn require_plan(node: &Connection, name: &str) -> Done {
+    if node.call(ShowOutagePlan { name: name.to_owned() })?.plan.is_some() {
+        return Ok(());
+    }
+    Err(Failure::new(format!(
+        "outage plan for {name} not found; to create one, which helps only in a later outage, run: \
+         watchword directory outage set {} --group GROUP --application APPLICATION",
+        quoted(name)
+    )))
+}
+
 fn start(StartArgs { target: Target { name, node }, yes, format }: StartArgs) -> Done {
     let node = Connection::open(&node)?;
+    require_plan(&node, &name)?;
     yes.confirm_reversible(&format!("{OUTAGE_PLAN_RISK} Start an emergency for {name}?"))?;
     format.print(&node.call(StartEmergency { name, body: NoFields {} })?, describe)
 }

@@ -22,20 +22,33 @@ pub(super) async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageRe
         cx.call(ShowDirectory { name: name.clone() }),
         cx.call(ListApplications {}),
     )?;
-    let now = current.plan.unwrap_or_default();
+    let now = current.plan.clone().unwrap_or_default();
+    let is_active = current.active_emergency().is_some();
     let mut fields = choice::some_groups(&cx, &now.groups).await?;
     fields.push(applications(&clients, &directory.record.clients, &now.applications));
     fields.extend(terms(&now));
+    fields.extend(is_active.then(|| {
+        Field::check("delete-hashes", "Delete the password hashes of removed groups", false)
+            .hint("Their members cannot sign in again until the directory responds.")
+    }));
     let (form, edit) = Form::editing(&cx, fields);
     let view = View::new(format!("Edit outage plan for {name}"))
-        .lead(LEAD)
+        .lead(format!("{LEAD} Removing a group deletes its members' password hashes."))
         .with(Text::notice(Tone::Warn, "", OUTAGE_PLAN_RISK))
         .with(Card::of(form.back(&page)));
     cx.ask(view, async {
         // An old form must not bring back what another administrator has removed since.
         let body = read(edit.changes(cx.form())?.form)?;
+        let loss = current.hash_loss(&body);
+        if let Some(loss) = &loss
+            && is_active
+            && !cx.form().has("delete-hashes")
+        {
+            let reason = format!("an emergency is active. {loss} Confirm this, or keep the groups");
+            return Err(PageError::refused(reason).in_field("delete-hashes"));
+        }
         cx.call(SetOutagePlan { name: name.clone(), body }).await?;
-        cx.done(&page, "Outage plan saved.")
+        cx.done_with_warning(&page, "Outage plan saved.", loss)
     })
     .await
 }
@@ -74,7 +87,7 @@ fn terms(now: &OutagePlanSpec) -> [Field; 3] {
     [
         Field::cards("start", "Start", starts).value(now.start.as_str()),
         Field::number("hours", "Maximum duration", wide(OUTAGE_HOURS), "hours")
-            .hint("An emergency ends earlier if the directory responds again.")
+            .hint("An emergency ends earlier if the directory responds. An active one is never extended.")
             .value(now.hours.to_string()),
         Field::number(
             "password_days",
