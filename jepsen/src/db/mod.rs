@@ -23,7 +23,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use serde_json::Value;
 
 pub use deputy::Deputy;
-pub use digest::Digest;
+pub use digest::Position;
 pub use directory::Directory;
 
 use crate::client::admin::Admin;

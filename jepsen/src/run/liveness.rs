@@ -6,11 +6,11 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, bail, ensure};
 use serde_json::json;
 
 use crate::checker::{Finding, Validity};
-use crate::db::{Db, Digest, Timing};
+use crate::db::{Db, Position, Timing};
 use crate::history::{Event, Kind, NEMESIS};
 use crate::nemesis::{Field, System, schedule};
 use crate::wait;
@@ -21,6 +21,8 @@ const CALM: Duration = Duration::from_secs(5);
 /// How often a node that ends at once is started again, and the pause before.
 const RESTARTS_MAX: usize = 3;
 const RESTART_PAUSE: Duration = Duration::from_secs(1);
+/// How long the nodes may still write entries after the clients have stopped.
+const SETTLING_MAX: Duration = Duration::from_secs(300);
 
 /// Records that the faults are over, and that the repair begins.
 pub(super) fn begin_healing(stage: &Stage<'_>) -> Instant {
@@ -133,34 +135,14 @@ pub(super) fn undisturbed(db: &Db) -> Finding {
 
 /// Waits until all nodes have the same state at the same index, and have also found that
 /// themselves. Records the digest of each node.
-///
-/// # Errors
-/// When the harness fails.
-pub(super) fn compare(stage: &Stage<'_>, timeout: Duration) -> Result<Finding> {
-    let mut digests: Vec<Option<Digest>> = Vec::new();
-    // Logins that nobody has answered still end by entries of their own.
-    let progress = || applied(stage.db).sum::<u64>();
-    let equal = wait::while_progressing(timeout, progress, || {
-        let read = stage.db.digests();
-        let result = all_equal(&read, stage.db.timing());
-        digests = read.into_iter().map(Result::ok).collect();
-        result
+pub(super) fn compare(stage: &Stage<'_>, timeout: Duration) -> Finding {
+    let equal = settle(stage.db, timeout).and_then(|index| {
+        compare_lists(stage, index, timeout)?;
+        Ok(index)
     });
-    let process = stage.recorder.new_process();
-    for (host, digest) in digests.iter().enumerate() {
-        let Some(digest) = digest else { continue };
-        let node = Some(stage.db.name(host).to_owned());
-        let event = Event {
-            node,
-            via: Some("cli".to_owned()),
-            ..Event::new(process, Kind::Invoke, "digest")
-        };
-        let begun = stage.recorder.record(event);
-        let value = json!({ "index": digest.index, "digest": digest.hash });
-        stage.recorder.record(Event { value, ..begun.completed(Kind::Ok) });
-    }
-    let differs = digests.iter().flatten().find_map(|digest| digest.differs_at);
-    Ok(match (equal, differs) {
+    let positions = stage.db.positions();
+    let differs = positions.iter().flatten().find_map(|position| position.differs_at);
+    match (equal, differs) {
         (_, Some(index)) => {
             let summary = format!("the cluster itself saw states differ at entry {index}");
             Finding::harness("equal", Validity::Invalid, summary)
@@ -170,35 +152,54 @@ pub(super) fn compare(stage: &Stage<'_>, timeout: Duration) -> Result<Finding> {
             let summary = format!("all nodes hold the same at entry {index}");
             Finding::harness("equal", Validity::Valid, summary)
         }
-    })
+    }
 }
 
-/// Returns the index at which all nodes have the same state.
-fn all_equal(read: &[Result<Digest>], timing: Timing) -> Result<u64> {
-    let mut digests = Vec::new();
-    for digest in read {
-        digests.push(digest.as_ref().map_err(|error| anyhow!("{error:#}"))?);
-    }
-    let first = digests.first().context("there is no node")?;
-    let newest = digests.iter().map(|digest| digest.index).max().unwrap_or(0);
-    for (host, digest) in digests.iter().enumerate() {
-        if digest.index != first.index || digest.hash != first.hash {
-            bail!(
-                "n{} holds {} at entry {}, n1 {} at {}",
-                host + 1,
-                digest.hash,
-                digest.index,
-                first.hash,
-                first.index
-            );
+/// Waits until all nodes have applied the same entries. Returns the index of the last.
+fn settle(db: &Db, timeout: Duration) -> Result<u64> {
+    // Logins that nobody has answered still end by entries of their own. A cluster that never
+    // stops writing must not be waited for without end.
+    let begun = Instant::now();
+    let progress = || (begun.elapsed() < SETTLING_MAX).then(|| applied(db).sum::<u64>());
+    wait::while_progressing(timeout, progress, || common_index(db))
+}
+
+fn common_index(db: &Db) -> Result<u64> {
+    let positions: Vec<Position> = db.positions().into_iter().collect::<Result<_>>()?;
+    let index = positions.first().context("there is no node")?.index;
+    for (host, position) in positions.iter().enumerate() {
+        let node = db.name(host);
+        if position.index != index {
+            bail!("{node} is at entry {}, {} at {index}", position.index, db.name(0));
+        }
+        // The product's own comparison covers everything that a node has. No client writes any
+        // more, so the last entry is such a comparison. By default it comes only once a minute, too
+        // late to wait.
+        if db.timing() == Timing::Hurried && position.equal_at < Some(index) {
+            bail!("{node} has not seen that all are equal at entry {index}");
         }
     }
-    // The product's own comparison covers everything that a node has. No client writes any more, so
-    // the last entry is such a comparison. By default it comes only once a minute, too late to wait.
-    if timing == Timing::Hurried
-        && let Some(host) = digests.iter().position(|digest| digest.equal_at < Some(newest))
-    {
-        bail!("n{} has not seen that all are equal at entry {newest}", host + 1);
+    Ok(index)
+}
+
+/// Waits until all nodes list the same, and records the digests that it has read last.
+fn compare_lists(stage: &Stage<'_>, index: u64, timeout: Duration) -> Result<()> {
+    let mut digests: Vec<String> = Vec::new();
+    let equal = wait::until(timeout, || {
+        digests = stage.db.digests().into_iter().collect::<Result<_>>()?;
+        ensure!(digests.windows(2).all(|pair| pair.first() == pair.last()), "{digests:?} differ");
+        Ok(())
+    });
+    let process = stage.recorder.new_process();
+    for (host, digest) in digests.iter().enumerate() {
+        let event = Event {
+            node: Some(stage.db.name(host).to_owned()),
+            via: Some("cli".to_owned()),
+            ..Event::new(process, Kind::Invoke, "digest")
+        };
+        let begun = stage.recorder.record(event);
+        let value = json!({ "index": index, "digest": digest });
+        stage.recorder.record(Event { value, ..begun.completed(Kind::Ok) });
     }
-    Ok(first.index)
+    equal
 }

@@ -263,7 +263,7 @@ fn go_through(
         own.push(liveness::come_back(&stage, &field, timeout));
     }
     progress("reading everything once more");
-    own.push(liveness::compare(&stage, Duration::from_secs(options.heal_seconds))?);
+    own.push(liveness::compare(&stage, Duration::from_secs(options.heal_seconds)));
     if own.iter().all(|finding| finding.validity == Validity::Valid) {
         for workload in &workloads {
             let read = workload.final_reads(&stage);
