@@ -1,13 +1,21 @@
 //! The gateways that administrators have blocked.
 //!
 //! A block is no part of the application's record. So no edit, file or revert of that record lifts it, and it
-//! outlasts the application, which a revert or a rewind may bring back.
+//! outlasts the application, which a revert or a rewind may bring back. It counts at every RADIUS application,
+//! because the device at the address would otherwise get in wherever another one takes that address over.
+
+use core::net::{IpAddr, Ipv6Addr};
+use std::iter::successors;
+use std::ops::Bound::{Excluded, Unbounded};
 
 use super::{GatewayIdentity, RadiusGateway};
 use crate::id::ClientId;
 use crate::login::attempt::Asker;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
+
+/// Sorts after every other address.
+const LAST_ADDRESS: IpAddr = IpAddr::V6(Ipv6Addr::from_bits(u128::MAX));
 
 /// The blocked gateways.
 #[derive(Clone, Default)]
@@ -16,7 +24,7 @@ pub struct GatewayBlocks {
 }
 
 impl GatewayBlocks {
-    /// Whether `gateway` is blocked.
+    /// Whether `gateway` was blocked at its own application.
     pub fn has(&self, gateway: RadiusGateway) -> bool {
         self.blocked.contains_key(&gateway)
     }
@@ -26,16 +34,35 @@ impl GatewayBlocks {
         self.blocked.keys().copied()
     }
 
+    /// The blocks of `address`. This takes one step for each application that has any block.
+    pub fn at(&self, address: IpAddr) -> impl Iterator<Item = RadiusGateway> {
+        let first = self.iter().next().map(|it| it.client);
+        let clients = successors(first, |client| self.client_after(*client));
+        clients.map(move |client| RadiusGateway { client, address }).filter(|it| self.has(*it))
+    }
+
+    fn client_after(&self, client: ClientId) -> Option<ClientId> {
+        let last = RadiusGateway { client, address: LAST_ADDRESS };
+        self.blocked.range((Excluded(last), Unbounded)).next().map(|(it, ())| it.client)
+    }
+
     pub(crate) fn retain_clients(&mut self, stays: impl Fn(ClientId) -> bool) {
         self.blocked = self.iter().filter(|it| stays(it.client)).map(|it| (it, ())).collect();
     }
 }
 
 impl State {
-    /// Whether a sign-in for `asker` has come from a blocked gateway.
+    /// Whether RADIUS requests from `address` are dropped.
+    pub fn blocks_address(&self, address: IpAddr) -> bool {
+        self.gateways.blocks.at(address).any(|block| self.client(block.client).is_some())
+    }
+
+    /// Whether a sign-in for `asker` has come from a blocked gateway. Only RADIUS has gateways.
     pub fn blocks_sender(&self, asker: Asker, sender: Option<&GatewayIdentity>) -> bool {
-        asker.client().zip(sender).is_some_and(|(client, sender)| {
-            self.gateways.blocks.has(RadiusGateway { client, address: sender.address })
-        })
+        if !sender.is_some_and(|sender| self.blocks_address(sender.address)) {
+            return false;
+        }
+        let client = asker.client().and_then(|id| self.client(id));
+        client.is_some_and(|client| client.kind.reply().is_some())
     }
 }

@@ -87,7 +87,7 @@ impl State {
         let until = self.client(gateway.client).and_then(|client| client.previous_secret_until());
         let status = || self.gateway_secret(gateway, now);
         until.is_some_and(|until| until > now)
-            && !self.gateways.blocks.has(gateway)
+            && !self.blocks_address(gateway.address)
             && matches!(status(), Some(SecretStatus::Previous | SecretStatus::Unknown))
     }
 

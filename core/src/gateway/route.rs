@@ -80,6 +80,6 @@ impl State {
 
     /// The active gateways that are not blocked.
     pub fn served_gateways(&self, now: Timestamp) -> impl Iterator<Item = RadiusGateway> {
-        self.active_gateways(now).filter(|&gateway| !self.gateways.blocks.has(gateway))
+        self.active_gateways(now).filter(|&gateway| !self.blocks_address(gateway.address))
     }
 }

@@ -161,6 +161,29 @@ fn blocked_gateway_gets_no_answer_at_any_node_until_it_is_unblocked() {
 }
 
 #[test]
+fn block_holds_when_another_application_takes_the_address() {
+    flow(async |at| {
+        let [other, _, stolen] = switches(&at).await;
+        let addresses = vec![stolen.address().to_owned()];
+        at.perform(block("switches", stolen.address())).await.done();
+        let others = Some(vec![other.address().to_owned()]);
+        edit(&at, api::RadiusChange { addresses: others, ..Default::default() }).await;
+        let mut body = api::ClientSpec::radius("lab".to_owned(), addresses, SECRET.to_owned());
+        body.policy.second_factor = text("none");
+        at.perform(api::AddApplication { body }).await.done();
+
+        let sent = stolen.send(&Question::login("jo", PASSWORD));
+        assert!(stolen.receive_within(REPORTING, &sent).await.is_none());
+        assert_eq!(at.dropped("gateway_blocked"), 1);
+        sign_in_as(&other, "other").await;
+
+        at.perform(block("lab", stolen.address())).await.done();
+        at.perform(unblock("lab", stolen.address())).await.done();
+        sign_in_as(&stolen, "found").await;
+    });
+}
+
+#[test]
 fn block_outlasts_an_applied_file_and_a_restore() {
     flow(async |at| {
         let [stolen, other, _] = switches(&at).await;

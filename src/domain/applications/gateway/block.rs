@@ -43,10 +43,15 @@ impl Handler<api::UnblockGateway> for Gateways {
     async fn handle(&self, caller: &Caller, op: api::UnblockGateway) -> Result<()> {
         let state = caller.state_for(api::UnblockGateway::NEEDS).await?;
         let (client, _) = find_client(&state, &op.application)?;
-        let blocked = gateway_at(client, &op.address).filter(|&it| state.gateways().blocks.has(it));
+        let gateway = gateway_at(client, &op.address).filter(|it| state.blocks_address(it.address));
         let gateway =
-            blocked.ok_or(AdminError::NotFound { what: "blocked gateway", name: op.address })?;
-        caller.propose(UnblockGateway(gateway).into()).await
+            gateway.ok_or(AdminError::NotFound { what: "blocked gateway", name: op.address })?;
+        // The address may have been blocked at other applications, too.
+        let blocks: Vec<_> = state.gateways().blocks.at(gateway.address).collect();
+        for block in blocks {
+            caller.propose(UnblockGateway(block).into()).await?;
+        }
+        Ok(())
     }
 
     async fn recall(&self, _: &Caller, _: api::UnblockGateway) -> Result<()> {

@@ -24,7 +24,7 @@ const WIDESPREAD_JOIN_MS: u64 = 60 * 60_000;
 pub fn alerts(state: &State) -> Vec<AlertView> {
     let mut by_subject = BTreeMap::<_, Vec<_>>::new();
     for (gateway, fault) in state.gateways().coverage.faults() {
-        if !state.gateways().blocks.has(gateway) {
+        if !state.blocks_address(gateway.address) {
             by_subject.entry(&fault.subject).or_default().push((gateway, fault));
         }
     }

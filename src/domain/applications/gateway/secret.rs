@@ -49,7 +49,7 @@ pub(crate) fn cut_off_by(
     now: Timestamp,
 ) -> Vec<SecretSender> {
     let is_cut_off = |&gateway: &RadiusGateway| {
-        !before.gateways().blocks.has(gateway)
+        !before.blocks_address(gateway.address)
             && before.gateway_secret(gateway, now) != Some(SecretStatus::Invalid)
             && after.gateway_secret(gateway, now) != Some(SecretStatus::Current)
     };

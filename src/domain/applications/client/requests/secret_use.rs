@@ -81,7 +81,7 @@ pub(super) fn lagging(
     let is_undecided = |sender: &SecretSender| {
         let Ok(address) = sender.from.parse() else { return true };
         let gateway = RadiusGateway { client, address };
-        !state.gateways().blocks.has(gateway)
+        !state.blocks_address(gateway.address)
             && state.gateway_secret(gateway, now).is_none_or(|it| it == SecretStatus::Unknown)
     };
     lagging
