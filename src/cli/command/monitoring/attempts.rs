@@ -6,7 +6,7 @@ use watchword_api::{
 };
 use watchword_base::output::csv::{Cell, Dialect};
 
-use super::audit::{all_records, note_start};
+use super::audit::{all_records, note_start, note_ticket};
 use crate::client::connection::Connection;
 use crate::terminal::output::{
     CsvArgs, Format, FormatArgs, Listing, print_json_line, print_line, print_records, table,
@@ -82,6 +82,7 @@ pub fn run(args: &AttemptsArgs) -> Done {
     if query.since.zip(query.until).is_some_and(|(since, until)| since >= until) {
         return Err(Failure::new("--since must be earlier than --until; add a date to each"));
     }
+    note_ticket(&args.node);
     let node = Connection::open(&args.node)?;
     let mut page = match args.since {
         Some(_) => all(&node, &query)?,

@@ -108,6 +108,9 @@ pub fn show(filter: &FilterArgs, node: &NodeArgs) -> Done {
         lost: filter.lost.then_some(true),
         ..AuditQuery::default()
     };
+    if filter.with_ticket.is_none() {
+        note_ticket(node);
+    }
     let node = Connection::open(node)?;
     let read = |from, limit| {
         node.call(ListChanges { query: AuditQuery { from, limit: Some(limit), ..query.clone() } })
@@ -178,6 +181,16 @@ pub(crate) fn follow(
         let page = node.call(ListChanges { query })?;
         page.items.iter().try_for_each(&print)?;
         next = page.end;
+    }
+}
+
+/// Keeps a list from being taken for the records of a ticket.
+pub(super) fn note_ticket(node: &NodeArgs) {
+    if node.ticket.is_some() {
+        print_note(
+            "--ticket does not filter this list; for a ticket's changes, run: watchword audit \
+             --with-ticket TEXT",
+        );
     }
 }
 
