@@ -43,6 +43,7 @@ pub mod mutant;
 /// The nodes of the cluster: who was admitted, by which token, and who certifies them.
 pub mod node;
 pub mod normalize;
+pub mod outage;
 pub mod outbox;
 mod persistent_map;
 /// Providers of texts and calls.

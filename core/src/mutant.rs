@@ -87,6 +87,8 @@ pub enum Mutant {
     FollowLatePasscodes,
     KeepTypingErrors,
     ChargeRepeats,
+    IgnorePasswordAge,
+    IgnoreHolidays,
     // Access that was taken away.
     HoldLeavers,
     ExpireBlocks,

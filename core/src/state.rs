@@ -58,6 +58,7 @@ use crate::login::memory::redemption::Redemptions;
 use crate::login::memory::remembered::RecentLogins;
 use crate::login::memory::remembered_browser::RememberedBrowsers;
 use crate::node::Nodes;
+use crate::outage::Outages;
 use crate::outbox::Outbox;
 use crate::persistent_map::OrdMap;
 use crate::provider::Provider;
@@ -164,6 +165,8 @@ pub struct State {
     pub(crate) administrators: OrdMap<UserId, Arc<[Grant]>>,
     pub(crate) history: History,
     pub(crate) audit_notices: OrdMap<u64, AuditNotice>,
+    /// When the recent syncs and jobs that have turned MFA off were announced.
+    pub(crate) announced_batches: OrdMap<[u8; 32], Timestamp>,
     pub(crate) deleted: DeletedUsers,
     pub(crate) erasure: ErasureTables,
     pub(crate) totals: Totals,
@@ -196,6 +199,7 @@ pub struct State {
     pub(crate) access_passes: OrdMap<UserId, Arc<AccessPass>>,
     pub(crate) help_calls: OrdMap<UserId, HelpCall>,
     pub(crate) gateways: Gateways,
+    pub(crate) outages: Outages,
     pub(crate) leases: Leases,
     pub(crate) gap_state: GapState,
     /// There if this is the fork on which a deputy decides alone.
@@ -318,6 +322,7 @@ impl State {
         }
         if let Some(earlier) = earlier {
             self.remember_lost_names(id, earlier);
+            self.follow_outage_names(id, earlier);
         }
         self.settle_application_name(id, earlier);
         self.follow_memberships(id, earlier);
@@ -460,10 +465,11 @@ impl State {
         id: ClientId,
         change: impl FnOnce(&mut Client),
     ) {
-        let Some(client) = self.client_mut(id) else { return };
-        change(client);
+        let Some(mut client) = self.clients.get(&id).map(|it| Client::clone(it)) else { return };
+        change(&mut client);
         client.valid_since.get_or_insert(client.revision);
         client.revision = index;
+        self.insert_client(id, client);
         self.clients_revision = index;
     }
 

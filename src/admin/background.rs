@@ -4,6 +4,7 @@ use watchword_base::compiled_here;
 use watchword_domain_applications::api_key::owner::KeyOwnerLookup;
 use watchword_domain_applications::client::signing_key::provide_saml_key;
 use watchword_domain_applications::gateway::disconnect::Disconnector;
+use watchword_domain_applications::gateway::watch::GatewayWatch;
 use watchword_domain_applications::logout::lapsed::GrantSweeper;
 use watchword_domain_applications::logout::send_logouts;
 use watchword_domain_logs::report::{ReportSchedule, Reporter};
@@ -15,6 +16,7 @@ use watchword_domain_provisioning::directory::health::watch_directories;
 use watchword_domain_provisioning::sync::leader::SyncSchedule;
 use watchword_domain_users::campaign::progress::ProgressRecorder;
 
+use crate::emergency::{OutageWatch, PasswordSweeper};
 use crate::metrics::SourceGauges;
 use crate::outbox::OutboxSender;
 use crate::{Admin, HttpsServed};
@@ -37,7 +39,7 @@ macro_rules! tasks {
 
 tasks! {
     Sync, Campaigns, Outbox, Fingerprints, KeyOwners, LapsedGrants, Reports, Syslog,
-    Upgrade, Certificate, Jobs, Logouts, Disconnects, SamlKey, Directories, Declaration, Alerts,
+    Upgrade, Certificate, Outages, Jobs, Logouts, Disconnects, SamlKey, Directories, Declaration, Alerts,
 }
 
 impl Admin {
@@ -73,6 +75,10 @@ impl Admin {
                 let certificates = services.certificates.clone();
                 leader.lead(CertificateRenewal { certificates, caller }).await;
             }
+            BackgroundTask::Outages => {
+                let watch = OutageWatch::new(replica.clone(), self.logins.directories.clone());
+                tokio::join!(leader.lead(watch), leader.lead(PasswordSweeper { replica }));
+            }
             // Each node does these.
             BackgroundTask::Jobs => {
                 tokio::join!(services.jobs.restore(), services.jobs.follow_erasures());
@@ -84,6 +90,12 @@ impl Admin {
             BackgroundTask::Declaration => services.declaration.apply(self).await,
             BackgroundTask::Alerts => self.send_alerts().await,
         }
+    }
+
+    /// Sends the accounting that a stopping node still has for syslog. Returns how many records may be lost.
+    #[compiled_here]
+    pub async fn flush_accounting(&self) -> u64 {
+        self.services.accounting.flush().await
     }
 
     /// Writes this node's backups until it stops.
@@ -104,6 +116,11 @@ impl Admin {
     /// This node's sender of Disconnect-Requests.
     pub fn disconnector(&self) -> Disconnector {
         Disconnector::new(self.replica.clone(), self.host.radius_addresses.clone())
+    }
+
+    /// What finds gateways that have stopped working, while this node leads.
+    pub fn gateway_watch(&self) -> GatewayWatch {
+        GatewayWatch::new(self.caller.clone())
     }
 
     /// This node's reports, and the work on the totals behind them.

@@ -112,7 +112,7 @@ fn planned_directories(state: &State) -> Vec<(DirectoryId, u64)> {
     state.outage_plans().filter_map(|(id, _)| Some((id, state.directory(id)?.revision))).collect()
 }
 
-/// One alert for each outage that has had an emergency. It stays while the outage could go on, so that a short
+/// One alert for each outage that has had an emergency. It stays while the outage could continue, so that a short
 /// emergency is noticed and a flapping directory pages once.
 pub(crate) fn alerts(state: &State, now: Timestamp) -> impl Iterator<Item = AlertView> {
     state.outage_plans().filter_map(move |(id, _)| {

@@ -7,8 +7,10 @@ mod alert;
 mod background;
 mod claims_preview;
 mod configuration;
+mod diagnosis;
 mod directory_health;
 mod dispatcher;
+mod emergency;
 mod export;
 mod outbox;
 mod peer;
@@ -30,6 +32,7 @@ use watchword_keys::Keyring;
 
 pub use alert::gauge::AlertGauge;
 pub use background::BackgroundTask;
+pub use directory_health::DirectoryStatus;
 use dispatcher::Dispatcher;
 pub use dispatcher::{Dispatch, NodeSetup};
 pub use export::{DataRead, ReadPurpose};

@@ -1,6 +1,7 @@
 //! Does what another node asks of this one.
 
 use serde_json::Value;
+use watchword_admin_kit::caller::packed::pack;
 use watchword_admin_kit::caller::peer::{NodeReply, NodeRequest, NodeTask};
 use watchword_admin_kit::{ActorContext, AdminError};
 use watchword_api::{self as api, LeaderView};
@@ -12,6 +13,7 @@ use watchword_domain_operations::cluster::declaration::edit_member;
 use watchword_domain_operations::cluster::headroom::own_speed;
 
 use crate::Admin;
+use crate::diagnosis::collect::NodeRecord;
 
 impl Admin {
     /// Does what the member `caller` asks for. Returns the answer for it.
@@ -38,6 +40,8 @@ impl Admin {
             }
             NodeTask::Speed => Ok(serde_json::to_value(own_speed(self).await)),
             NodeTask::Gateways => Ok(serde_json::to_value(latest_requests(&self.logins))),
+            NodeTask::Diagnosis => Ok(pack(NodeRecord::own(self).await).await),
+            NodeTask::Traffic => Ok(pack(self.logins.observations.gateways.traffic.report()).await),
             NodeTask::Jobs(request) => {
                 let Ok(request) = serde_json::from_value(request) else { return other_version() };
                 self.services.jobs.serve(self, request).await.map(serde_json::to_value)

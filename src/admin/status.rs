@@ -13,7 +13,7 @@ use watchword_domain_operations::cluster::radius_ports::radius_listeners;
 use watchword_domain_operations::cluster::status::{certificate, replica_status};
 use watchword_domain_operations::restore_review;
 
-use crate::{Admin, Dispatcher};
+use crate::{Admin, DirectoryStatus, Dispatcher};
 
 #[compiled_here]
 impl Handler<api::ShowStatus> for Dispatcher {
@@ -37,7 +37,7 @@ impl Admin {
         let mut status = StatusView {
             data_keys_held: self.keys.ids().len(),
             alerts: self.own_alerts(&state),
-            directories: self.directory_health(&state),
+            directories: DirectoryStatus::of(self).views(&state),
             radius: radius_listeners(self, &state),
             ldap: ldap_listeners(self, &state),
             api: api_listener(self, &state),

@@ -107,6 +107,11 @@ pub enum Remedy {
     SaveRecoveryKey,
     /// Review the disconnects that wait or have failed.
     ReviewDisconnects,
+    /// Review a directory's outage plan.
+    ReviewOutagePlan {
+        /// The directory's name.
+        directory: String,
+    },
     /// A step of a later release.
     #[serde(other)]
     Other,
@@ -198,6 +203,9 @@ impl Remedy {
             Self::ListExposedSecrets => "security exposed-secrets".to_owned(),
             Self::SaveRecoveryKey => "recovery-key show".to_owned(),
             Self::ReviewDisconnects => "gateway disconnects".to_owned(),
+            Self::ReviewOutagePlan { directory } => {
+                format!("directory outage show {}", quoted(directory))
+            }
             Self::Other => return None,
         };
         Some(format!("watchword {arguments}"))

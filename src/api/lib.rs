@@ -42,6 +42,7 @@ pub use freshness::{
 };
 pub use gateway::disconnect_rule::*;
 pub use history::alert_code::AlertCode;
+pub use history::cause_code::CauseCode;
 pub use history::evidence_wording::{EvidenceRow, EvidenceSection};
 pub use history::gateway_identity::GatewayIdentityView;
 pub use history::reason_code::{ReasonCode, SignInStage};
@@ -144,6 +145,7 @@ modules! {
     history::coverage,
     history::impact,
     history::security,
+    history::diagnosis,
     system::role,
     system::application,
     system::claims,
@@ -155,6 +157,7 @@ modules! {
     system::signing_key,
     system::directory,
     system::directory_setup,
+    system::outage_plan,
     system::source,
     system::source_run,
     system::scim,

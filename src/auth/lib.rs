@@ -53,6 +53,7 @@ pub use decider::Decider;
 pub use decider::peer_request::PeerRequest;
 pub use directory_access::DirectoryAccess;
 pub use directory_access::health::{DirectoryHealth, NodeReport};
+pub use directory_access::reach::Reach;
 pub use examine::Verifier;
 pub use examine::account_lookup::look_up_accounts;
 pub use examine::newcomer::FetchUser;
@@ -66,6 +67,12 @@ pub use factor::password::{
 pub use factor::password_strength::PasswordOwner;
 pub use factor::pin::PinError;
 pub use gateway::clients::{AccountingResult, RadiusClients};
+pub use gateway::traffic::{
+    ClusterTraffic, DropRun, DroppedCaller, DroppedRequest, GatewayJudge, GatewayTraffic,
+    GatewayVerdict, Judgement, KnownGateway, MinuteCounts, Misconfiguration, SecretProof,
+    TRAFFIC_MINUTES, TrafficEvent, TrafficLog, TrafficReport, TrafficTable, judge_gateways,
+    learnt_levels,
+};
 pub use gateway::{AccountingFeed, AccountingRecord, AccountingUsage, FeedBatch};
 pub use gateway::{
     AccountingQueue, DrillWatch, FirstRequest, GatewayMonitor, LatestRequests, QueueFull,

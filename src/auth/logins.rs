@@ -13,6 +13,7 @@ use watchword_keys::Keyring;
 
 use crate::alone::fork::Fork;
 use crate::bind::BindMemory;
+use crate::factor::password_keeper::PasswordKeeper;
 use crate::limit::failed_names::FailedNames;
 use crate::limit::write_rate::WriteLimits;
 use crate::out_of_band::call::Calls;
@@ -75,6 +76,7 @@ pub(crate) struct NodeParts {
     pub(crate) backends: Backends,
     pub(crate) directories: Arc<DirectoryAccess>,
     pub(crate) passwords: PasswordVerifierPool,
+    pub(crate) keeper: Arc<PasswordKeeper>,
     pub(crate) page_ports: Arc<OnceLock<PagePorts>>,
     pub(crate) write_limits: Arc<WriteLimits>,
     pub(crate) failed_names: Arc<FailedNames>,
@@ -99,6 +101,7 @@ impl Logins {
     ) -> Self {
         let decider = Decider::new(cluster.clone(), None);
         let node = NodeParts {
+            keeper: Arc::new(PasswordKeeper::new(&decider, &keys)),
             keys,
             directories: Arc::new(DirectoryAccess::new(&decider, &backends.directories)),
             backends,

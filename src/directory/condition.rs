@@ -58,16 +58,23 @@ pub struct Diagnosis {
     pub condition: Condition,
     /// The error. It is empty if there is none.
     pub reason: String,
+    /// Whether a server has taken the connection of a probe, and then not answered in time. It may only be slow.
+    pub is_stalled: bool,
 }
 
 impl Diagnosis {
     /// The directory answers.
-    pub const REACHABLE: Self = Self { condition: Condition::Reachable, reason: String::new() };
+    pub const REACHABLE: Self = Self::new(Condition::Reachable, String::new());
+
+    /// This `condition`, for this `reason`.
+    pub const fn new(condition: Condition, reason: String) -> Self {
+        Self { condition, reason, is_stalled: false }
+    }
 
     pub(crate) fn of_server(error: impl Into<ServerError>) -> Option<Self> {
         let error = error.into();
         let condition = error.condition()?;
-        Some(Self { condition, reason: chain(&error) })
+        Some(Self::new(condition, chain(&error)))
     }
 }
 
@@ -92,10 +99,7 @@ impl DirectoryError {
     pub fn diagnosis(&self) -> Option<Diagnosis> {
         let condition = match self {
             Self::Unreachable { source, .. } => {
-                return Some(Diagnosis {
-                    condition: source.condition()?,
-                    reason: chain(&**source),
-                });
+                return Some(Diagnosis::new(source.condition()?, chain(&**source)));
             }
             Self::Overloaded(_) => Condition::Busy,
             Self::Trust { .. } => Condition::CertificateError,
@@ -105,7 +109,7 @@ impl DirectoryError {
             | Self::NoAccounting(_)
             | Self::Unavailable { .. } => return None,
         };
-        Some(Diagnosis { condition, reason: chain(self) })
+        Some(Diagnosis::new(condition, chain(self)))
     }
 }
 
@@ -147,7 +151,8 @@ where
     let failures: Option<Vec<Diagnosis>> = results.into_iter().collect();
     failures?.into_iter().min_by_key(|failure| match failure.condition {
         Condition::CertificateError => 0,
-        Condition::Unreachable => 2,
+        Condition::Unreachable if failure.is_stalled => 2,
+        Condition::Unreachable => 3,
         _ => 1,
     })
 }

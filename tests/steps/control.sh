@@ -16,7 +16,7 @@ sim-alone-2 take_leased_token keep_challenges_alone
 sim-alone-3 hand_in_twice
 sim-bootstrap found_beside_silent
 sim-restore skip_entry ship_uncommitted omit_gap keep_epoch
-years ignore_inactivity outlive_exemption follow_late_passcodes keep_typing_errors charge_repeats
+years ignore_inactivity outlive_exemption follow_late_passcodes keep_typing_errors charge_repeats ignore_password_age ignore_holidays
 histories hold_leavers expire_blocks reapply_file revive_secrets import_again drop_local_groups link_by_name
 alerts mute_returning_alerts
 jepsen-1 forget_decisions accept_used repeat_for_others admit_at_node keep_bypass read_locally

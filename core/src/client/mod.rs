@@ -3,6 +3,7 @@
 mod adfs;
 pub(crate) mod capabilities;
 pub mod dictionary;
+mod duration;
 mod eap;
 pub(crate) mod former_name;
 pub(crate) mod index;
@@ -303,6 +304,12 @@ impl ClientPolicy {
     /// Returns the second factor that the client demands of `user`.
     pub fn second_factor_for(&self, user: &User) -> &SecondFactor {
         self.override_for(user).map_or(&self.second_factor, |(_, demanded)| demanded)
+    }
+
+    /// Whether it requires no second factor of everybody, or of some group.
+    pub(crate) fn has_password_only_rule(&self) -> bool {
+        let mut overrides = self.second_factor_of.iter().map(|(_, methods)| methods);
+        self.second_factor == SecondFactor::None || overrides.any(|it| *it == SecondFactor::None)
     }
 
     /// The first override for a group of `user`, or a stricter one that is held for the user.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use smol_str::SmolStr;
 
+use super::outage::record::{add_emergency, add_plan};
 use super::{Moment, RecordDigest, RecordVersion, Refusal};
 use crate::access::actor::Actor;
 use crate::access::key_owner::KeyOwner;
@@ -112,6 +113,8 @@ pub(super) enum Target {
     HelpCall(UserId),
     AttestationRoots,
     Directory(DirectoryId),
+    OutagePlan(DirectoryId),
+    Emergency(DirectoryId),
     Provider(ProviderId),
     Dictionary(Arc<str>),
     Recording(PromptKey),
@@ -225,6 +228,7 @@ impl Subject {
             Target::Policy(id) => records.push(RecordKey::Policy(id)),
             Target::Campaign(id) => records.push(RecordKey::Campaign(id)),
             Target::Directory(id) => records.push(RecordKey::Directory(id)),
+            Target::OutagePlan(id) => records.push(RecordKey::OutagePlan(id)),
             Target::Provider(id) => records.push(RecordKey::Provider(id)),
             Target::Source(id) | Target::WaitingLeavers(id) => records.push(RecordKey::Source(id)),
             Target::Settings(ref keys) => {
@@ -253,6 +257,7 @@ impl Subject {
             | Target::BackupSchedule
             | Target::ScimGroup(..)
             | Target::Drill(_)
+            | Target::Emergency(_)
             | Target::GatewaySessions(_)
             | Target::Export
             | Target::LegacyServers
@@ -361,6 +366,10 @@ impl Subject {
             }
             Target::Directory(id) => {
                 state.directory(*id).into_iter().for_each(|it| fields.add("", it));
+            }
+            Target::OutagePlan(id) => add_plan(&mut fields, state, *id),
+            Target::Emergency(id) => {
+                state.emergency(*id).into_iter().for_each(|it| add_emergency(&mut fields, it));
             }
             Target::Provider(id) => {
                 state.provider(*id).into_iter().for_each(|it| fields.add("", it));

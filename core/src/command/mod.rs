@@ -139,9 +139,11 @@ mod gateway {
     pub(super) mod disconnect_user;
     pub(super) mod end_drill;
     pub(super) mod forget_gateway;
+    pub(super) mod learn_gateway_habits;
     pub(super) mod note_accounting;
     pub(super) mod note_drill_requests;
     pub(super) mod note_gateways;
+    pub(super) mod record_gateway_faults;
     pub(super) mod report_gateways;
     pub(super) mod review_disconnects;
     pub(super) mod settle_disconnects;
@@ -178,6 +180,7 @@ mod login {
     pub(super) mod conclude;
     pub(super) mod conclude_all;
     pub(super) mod consequence;
+    pub(super) mod emergency;
     pub(super) mod end_ticket;
     pub(super) mod expired_password;
     pub(super) mod follow_up;
@@ -193,6 +196,17 @@ mod login {
     pub(super) mod verdict;
     pub(super) mod waiver;
     pub(super) mod wrong_guess;
+}
+
+mod outage {
+    pub(super) mod forget_passwords;
+    pub(super) mod note_outage;
+    pub(super) mod record;
+    pub(super) mod remove_outage_plan;
+    pub(super) mod set_outage_plan;
+    pub(super) mod start_emergency;
+    pub(super) mod stop_emergency;
+    pub(super) mod store_password;
 }
 
 mod outbox {
@@ -462,6 +476,10 @@ commands! {
         gateway::start_drill::StartDrill => NoEffect,
         gateway::stop_drill::StopDrill => NoEffect,
         gateway::unblock_gateway::UnblockGateway => Manual(Compare),
+        outage::remove_outage_plan::RemoveOutagePlan => Traced,
+        outage::set_outage_plan::SetOutagePlan => Traced,
+        outage::start_emergency::StartEmergency => Manual(Compare),
+        outage::stop_emergency::StopEmergency => Manual(Compare),
         group::add_group::AddGroup => Traced,
         group::grant_group_roles::GrantGroupRoles => Traced,
         group::link_group::LinkGroup => Manual(Compare),
@@ -564,9 +582,11 @@ commands! {
         device::unsubscribe_app::UnsubscribeApp,
         directory::learn_server::LearnServer,
         gateway::end_drill::EndDrill,
+        gateway::learn_gateway_habits::LearnGatewayHabits,
         gateway::note_accounting::NoteAccounting,
         gateway::note_drill_requests::NoteDrillRequests,
         gateway::note_gateways::NoteGateways,
+        gateway::record_gateway_faults::RecordGatewayFaults,
         gateway::report_gateways::ReportGateways,
         gateway::settle_disconnects::SettleDisconnects,
         https::advance_order::AdvanceOrder,
@@ -578,6 +598,9 @@ commands! {
         login::record_incomplete::RecordIncomplete,
         login::redeem_login::RedeemLogin,
         login::start_challenge::StartChallenge,
+        outage::forget_passwords::ForgetPasswords,
+        outage::note_outage::NoteOutage,
+        outage::store_password::StorePassword,
         outbox::queue_fraud_report::QueueFraudReport,
         outbox::track_messages::TrackMessages,
         report::add_totals::AddTotals,

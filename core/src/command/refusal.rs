@@ -370,6 +370,18 @@ pub enum Refusal {
     /// Only an owner can review a gap.
     #[error("{0} is not an owner; assign that role first, or name another user")]
     ReviewerNotOwner(Arc<str>),
+    /// The outage plan cannot be set like this.
+    #[error("{0}")]
+    OutagePlanInvalid(Arc<str>),
+    /// The directory has no outage plan.
+    #[error("the directory has no outage plan")]
+    OutagePlanUnknown,
+    /// An emergency cannot be extended.
+    #[error("an emergency is already active for this directory")]
+    EmergencyActive,
+    /// There is no emergency to stop.
+    #[error("no emergency is active for this directory")]
+    EmergencyInactive,
     /// The actor is no administrator, or is disabled, blocked or locked.
     #[error("this action requires an administrator who is allowed to sign in")]
     NoAdministrator,

@@ -89,6 +89,7 @@ mod tests {
                     has_reply: false,
                     is_of_session: false,
                     has_local_password: false,
+                    is_emergency: false,
                     gateway: None,
                     alone: None,
                     delay_ms: 0,

@@ -17,6 +17,7 @@ use crate::access::idempotency::Requests;
 use crate::client::index::ClientIndex;
 use crate::expiring::{Expiring, ExpiringTable, Index};
 use crate::gap::GapState;
+use crate::gateway::Coverage;
 use crate::history::History;
 use crate::history::event::Events;
 use crate::login::attempt::Attempts;
@@ -25,6 +26,7 @@ use crate::login::challenge::open_challenge::OpenChallenges;
 use crate::login::challenge::sms_dedup::{SeenSms, SmsDedup};
 use crate::login::memory::redemption::Redemptions;
 use crate::mutant::Mutant;
+use crate::outage::Outages;
 use crate::outbox::Outbox;
 use crate::persistent_map::OrdMap;
 use crate::sha256::Sha256;
@@ -145,6 +147,7 @@ parts! { |state, side|
     6.. in state.fingerprints => key where [secrets: "`UseKey` brings it along"], missing;
     6.. in state.fingerprints => former_tokens, api_keys, replaced;
     6.. => exposed;
+    6.. => announced_batches where [times: State::correct_time];
     6.. in state.withheld => count, items where [
         times: "each is compared with the record that it stands for, or was chosen",
         secrets: "these copies have none",
@@ -172,12 +175,17 @@ parts! { |state, side|
     6.. in state.outbox => retried where [times: Outbox::correct_time], queued_count, address_changes;
     6.. => ticket_generations, last_ticket_generation;
     6.. => guests, former_client_names where [text];
-    6.. in state.gateways.coverage => details where [text], node_routes;
+    6.. in state.outages => plans, emergencies where [times: Outages::correct_time];
+    6.. in state.outages.passwords => hashes where [times: Outages::correct_time, secrets: State::secrets];
+    6.. in state.outages.passwords => barriers where [times: Outages::correct_time];
+    6.. in state.outages.passwords => generation, common_barrier, last_serial;
+    6.. in state.gateways.coverage => details where [times: Coverage::correct_time, text];
+    6.. in state.gateways.coverage => node_routes, faults where [times: Coverage::correct_time, text];
     6.. in state.gateways.blocks => blocked;
 
     // The fields that no row above stores as a whole.
     in_parts: gap_state, receipts, sources, backups, leases, application_names, groups, transactions, gateways,
-        deleted, totals, privileges, campaigns, fingerprints, restrictions, erasure, withheld, outbox;
+        deleted, totals, privileges, campaigns, fingerprints, restrictions, erasure, withheld, outages, outbox;
     derived: client_index, user_names, names, respelled, serials, next_expiry;
     never_stored: fork;
 }

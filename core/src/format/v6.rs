@@ -30,8 +30,11 @@ use crate::command::{BlockGateway, Countable, ReportGateways, UnblockGateway};
 use crate::command::{
     CloseGap, ConfirmRecoveryKey, NoteBackup, NoteJournal, ScheduleBackups, StartBackups,
 };
+use crate::command::{FirstProof, ForgetPasswords, NoteOutage, StorePassword};
 use crate::command::{InviteApp, LoginClaim, QueueFraudReport, RetryMessages, TrackMessages};
+use crate::command::{LearnGatewayHabits, RecordGatewayFaults};
 use crate::command::{NoteExport, NoteExposure, Reinstate, RemoveGroup};
+use crate::command::{RemoveOutagePlan, SetOutagePlan, StartEmergency, StopEmergency};
 use crate::data_key::Secret;
 use crate::fingerprint::{FormerToken, SecretFingerprint};
 use crate::format::layout::{additions, layouts};
@@ -39,14 +42,21 @@ use crate::gap::review::{Review, ReviewItem};
 use crate::gap::{Gap, GapCause, GapState, TotpFence};
 use crate::gateway::GatewayIdentity;
 use crate::gateway::{AccountingEvent, GatewaySession};
+use crate::gateway::{Coverage, GatewayFault, GatewayFaultCause, GatewayHabits};
 use crate::gateway::{GatewayDetails, GatewayReport, RadiusGateway, ShownSecret, Sighting};
+use crate::history::Digest;
+use crate::history::free_text::TextPiece;
 use crate::history::notice::AuditTopic;
+use crate::history::record::Salt;
 use crate::id::{
-    AccessId, CampaignId, ClientId, DeviceId, GroupId, ObjectId, PolicyId, ProviderId, SourceId,
-    UserId,
+    AccessId, CampaignId, ClientId, DeviceId, DirectoryId, GroupId, ObjectId, PolicyId, ProviderId,
+    SourceId, UserId,
 };
 use crate::login::attempt::{Attempt, Reason};
 use crate::node::NodeId;
+use crate::outage::{
+    Barrier, Emergency, EmergencyEnd, EndCause, OutagePlan, OutageStart, Outages, StoredPassword,
+};
 use crate::outbox::limits::SendingLimits;
 use crate::outbox::usage::{BulkRun, ProviderUsage};
 use crate::outbox::{
@@ -54,6 +64,7 @@ use crate::outbox::{
 };
 use crate::persistent_map::OrdMap;
 use crate::provider::ProviderFields;
+use crate::revert::RecordKey;
 use crate::rewind::{UserLoss, Withheld, WithheldId};
 use crate::sealed::Sealed;
 use crate::settings::Value;
@@ -75,6 +86,10 @@ use crate::user::unconfirmed::{FileDigest, Narrowing, Unconfirmed};
 use crate::web::EntraAccount;
 
 additions! { V6:
+    enum RecordKey {
+        529 => OutagePlan(DirectoryId),
+    }
+
     enum Command {
         300 => DecideLinks(DecideLinks),
         320 => NoteFingerprints(NoteFingerprints),
@@ -95,9 +110,18 @@ additions! { V6:
         480 => TrackMessages(TrackMessages),
         481 => RetryMessages(RetryMessages),
         482 => QueueFraudReport(QueueFraudReport),
+        510 => SetOutagePlan(SetOutagePlan),
+        511 => RemoveOutagePlan(RemoveOutagePlan),
+        512 => StartEmergency(StartEmergency),
+        513 => StopEmergency(StopEmergency),
+        514 => NoteOutage(NoteOutage),
+        515 => StorePassword(StorePassword),
+        516 => ForgetPasswords(ForgetPasswords),
         540 => ReportGateways(ReportGateways),
         541 => BlockGateway(BlockGateway),
         542 => UnblockGateway(UnblockGateway),
+        550 => RecordGatewayFaults(RecordGatewayFaults),
+        551 => LearnGatewayHabits(LearnGatewayHabits),
         580 => NoteExport(NoteExport),
     }
 
@@ -161,11 +185,16 @@ additions! { V6:
         412 => EnrolmentAwaitsReview,
         413 => NoOpenReview,
         414 => ReviewerNotOwner(Arc<str>) where [text],
+        510 => OutagePlanInvalid(Arc<str>) where [text],
+        511 => OutagePlanUnknown,
+        512 => EmergencyActive,
+        513 => EmergencyInactive,
     }
 
     enum Reason {
         410 => AwaitingSync,
         480 => NotInDirectory,
+        543 => GatewayBlocked,
     }
 
     struct UseKey {
@@ -210,8 +239,17 @@ additions! { V6:
         480 => Job,
     }
 
+    enum FirstProof {
+        510 => Stored { directory: DirectoryId, revision: u64, serial: u32 },
+    }
+
+    enum Secret {
+        510 => StoredPassword(UserId),
+    }
+
     struct Attempt {
         gateway: Option<Arc<GatewayIdentity>> where [text],
+        is_emergency: bool,
     }
 
     struct IncompleteLogin {
@@ -270,6 +308,12 @@ additions! { V6:
 }
 
 layouts! { V6:
+    enum TextPiece {
+        0 => Gap(Arc<str>) where [text],
+        1 => Word(Arc<str>, Salt) where [text],
+        2 => Erased(Digest),
+    }
+
     struct NoteExport {
         what: Arc<str> where [text],
         permission: Permission,
@@ -344,10 +388,10 @@ layouts! { V6:
     enum Withheld {
         0 => Setting(Arc<str>, Option<Value>) where [groups: State::rename_in_withheld],
         1 => Policy(PolicyId, Box<PolicyRules>)
-            where [times: "an administrator chooses the dates", groups: State::rename_in_withheld],
+            where [times: State::correct_durations, groups: State::rename_in_withheld],
         2 => Application(ClientId),
         3 => ApplicationRules(ClientId, Box<Client>) where [
-            times: "an administrator chooses the dates",
+            times: State::correct_durations,
             secrets: "the copy has none",
             groups: State::rename_in_withheld
         ],
@@ -361,6 +405,7 @@ layouts! { V6:
         9 => Token(DeviceId),
         10 => User(UserId, UserLoss)
             where [times: "see `UserLoss`", groups: State::rename_in_withheld],
+        11 => Gateway(RadiusGateway),
     }
 
     enum UserLoss {
@@ -376,7 +421,7 @@ layouts! { V6:
         8 => StrictGroup(GroupId),
         9 => Role(Grant) where [groups: State::rename_in_withheld],
         10 => Exemption(ExemptionScope, UserExemption)
-            where [times: "an administrator chooses the date", text],
+            where [times: State::correct_durations, text],
         11 => EntraAccount(EntraAccount) where [text],
         12 => Alias(FullName) where [text],
     }
@@ -622,11 +667,121 @@ layouts! { V6:
         secret: Option<ShownSecret>,
         accounting_secret: Option<ShownSecret>,
         has_failed_drill: bool,
+        first_seen: Timestamp where [times: Coverage::correct_time],
+        habits: GatewayHabits,
+    }
+
+    struct GatewayHabits {
+        levels: Arc<[u8]>,
+    }
+
+    struct GatewayFault {
+        cause: GatewayFaultCause,
+        since: Timestamp where [times: Coverage::correct_time],
+        found: Timestamp where [times: Coverage::correct_time],
+        subject: SmolStr where [text],
+    }
+
+    enum GatewayFaultCause {
+        0 => WrongSecret,
+        1 => Unsigned,
+        2 => NewAddress(IpAddr),
+        3 => Unmatched,
+        4 => Silent(u32),
+    }
+
+    struct RecordGatewayFaults {
+        faults: Vec<(RadiusGateway, Option<GatewayFault>)> where [times: Coverage::correct_time, text],
+    }
+
+    struct LearnGatewayHabits {
+        hour: Timestamp where [times: "only its hour of the week is kept"],
+        levels: Vec<(RadiusGateway, u8)>,
+        moved: Vec<RadiusGateway>,
     }
 
     struct BlockGateway(RadiusGateway)
 
     struct UnblockGateway(RadiusGateway)
+
+    struct OutagePlan {
+        groups: Arc<[GroupId]>,
+        clients: Arc<[ClientId]>,
+        start: OutageStart,
+        hours: u32,
+        password_days: u32,
+    }
+
+    enum OutageStart {
+        0 => Manual,
+        1 => Automatic,
+    }
+
+    struct Emergency {
+        since: Timestamp where [times: Outages::correct_time],
+        until: Timestamp where [times: Outages::correct_time],
+        start: OutageStart,
+        end: Option<EmergencyEnd> where [times: Outages::correct_time],
+        returned: Option<Timestamp> where [times: Outages::correct_time],
+    }
+
+    struct EmergencyEnd {
+        time: Timestamp where [times: Outages::correct_time],
+        cause: EndCause,
+    }
+
+    enum EndCause {
+        0 => Returned,
+        1 => Expired,
+        2 => Stopped,
+    }
+
+    struct StoredPassword {
+        directory: DirectoryId,
+        verified: Timestamp where [times: Outages::correct_time],
+        serial: u32,
+        hash: Sealed where [secrets: Secret::StoredPassword],
+    }
+
+    struct Barrier {
+        generation: u64,
+        password_changed: Option<Timestamp> where [times: Outages::correct_time],
+    }
+
+    struct SetOutagePlan {
+        directory: DirectoryId,
+        plan: OutagePlan,
+    }
+
+    struct RemoveOutagePlan {
+        directory: DirectoryId,
+    }
+
+    struct StartEmergency {
+        directory: DirectoryId,
+    }
+
+    struct StopEmergency {
+        directory: DirectoryId,
+    }
+
+    struct NoteOutage {
+        directory: DirectoryId,
+        revision: u64,
+        node: NodeId,
+        is_down: bool,
+    }
+
+    struct StorePassword {
+        user: UserId,
+        directory: DirectoryId,
+        generation: u64,
+        hash: Sealed where [secrets: Secret::StoredPassword],
+    }
+
+    struct ForgetPasswords {
+        users: Vec<UserId>,
+    }
 
     struct NoteKeyOwners {
         owners: Vec<(AccessId, Option<UserId>)>,

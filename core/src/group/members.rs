@@ -70,7 +70,8 @@ impl State {
             self.count_memberships(id, earlier, user.as_deref());
             self.settle_roles([id]);
         }
-        if !is_same && earlier.is_some() {
+        if !is_same && let Some(earlier) = earlier {
+            self.follow_outage_groups(id, earlier);
             self.judge_grants_later(id);
         }
     }
@@ -135,6 +136,7 @@ impl State {
         let members: Vec<_> = self.members_of(&group.name).map(|(user, _)| user).collect();
         members.into_iter().for_each(|user| self.leave_group(user, id));
         self.groups.remove(id);
+        self.outages.forget_group(id);
         self.follow_in_holds(id);
     }
 }

@@ -293,6 +293,7 @@ impl Rename<'_> {
             | Withheld::Source(_)
             | Withheld::Role(..)
             | Withheld::Token(_)
+            | Withheld::Gateway(_)
             | Withheld::User(..) => {}
         }
     }

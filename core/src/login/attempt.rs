@@ -43,6 +43,8 @@ pub struct Attempt {
     pub is_of_session: bool,
     /// Whether the user has shown the local password.
     pub has_local_password: bool,
+    /// Whether a stored password has replaced the directory's check; see [`crate::outage`].
+    pub is_emergency: bool,
     /// The decision.
     pub verdict: Verdict,
     /// Whether a directory's reply is held for it; see [`crate::login::challenge::held_reply`].
@@ -493,6 +495,9 @@ pub enum Reason {
     /// After a long [gap](crate::gap), the user's directory has not been synced yet.
     #[error("waiting for the directory sync after a restore")]
     AwaitingSync,
+    /// The gateway was blocked while the sign-in was under way, or while its site was offline.
+    #[error("gateway blocked")]
+    GatewayBlocked,
 }
 
 impl Reason {
@@ -744,6 +749,7 @@ mod tests {
             has_reply: false,
             is_of_session: false,
             has_local_password: false,
+            is_emergency: false,
             gateway: None,
             alone: None,
             delay_ms: 0,

@@ -33,6 +33,9 @@ pub enum OutageObstacle {
     /// The user has not signed in since the plan was set, or since the stored password was deleted.
     #[error("no stored password")]
     NoStoredPassword,
+    /// The password has changed, and the user has not signed in since the directory stopped accepting the old one.
+    #[error("password changed; it is stored at the first sign-in an hour or more later")]
+    PasswordChanged,
     /// The user has not signed in for too long.
     #[error("stored password expired")]
     StoredPasswordExpired,
@@ -111,7 +114,11 @@ impl State {
     ) -> Result<&StoredPassword, OutageObstacle> {
         let plan = self.check_outage_user(directory, user, now)?;
         let password = self.stored_password(user).filter(|it| it.directory == directory);
-        let password = password.ok_or(OutageObstacle::NoStoredPassword)?;
+        let password =
+            password.ok_or(match self.outages.passwords.barrier(user).password_changed {
+                Some(_) => OutageObstacle::PasswordChanged,
+                None => OutageObstacle::NoStoredPassword,
+            })?;
         if plan.expiry_of(password) <= now && !Mutant::IgnorePasswordAge.is_active() {
             return Err(OutageObstacle::StoredPasswordExpired);
         }

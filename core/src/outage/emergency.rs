@@ -57,7 +57,7 @@ impl Emergency {
         self.end.is_none() && now < self.until
     }
 
-    /// Whether its outage lasts at `now`, or could still go on.
+    /// Whether its outage lasts at `now`, or could still continue.
     pub fn is_current(&self, now: Timestamp) -> bool {
         self.returned.is_none_or(|returned| now.ms_since(returned) < SAME_OUTAGE_MS)
     }

@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use crate::directory::{Bind, DirectoryKind, Ldap};
 use crate::id::{DirectoryId, UserId};
 use crate::persistent_map::OrdMap;
 use crate::sealed::Sealed;
@@ -35,7 +36,7 @@ pub struct StoredPassword {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Barrier {
     pub(crate) generation: u64,
-    /// When a change of the password was last noticed.
+    /// When a change of the password was noticed, if no hash was stored since.
     pub(crate) password_changed: Option<Timestamp>,
 }
 
@@ -58,6 +59,7 @@ impl StoredPasswords {
         hash: Sealed,
         now: Timestamp,
     ) {
+        self.barriers.remove(&user);
         self.forget(user);
         self.last_serial = self.last_serial.wrapping_add(1);
         let password = StoredPassword { directory, verified: now, serial: self.last_serial, hash };
@@ -103,7 +105,7 @@ impl StoredPasswords {
         self.common_barrier = self.generation;
     }
 
-    fn barrier(&self, user: UserId) -> Barrier {
+    pub(super) fn barrier(&self, user: UserId) -> Barrier {
         self.barriers.get(&user).copied().unwrap_or_default()
     }
 }
@@ -180,8 +182,34 @@ impl State {
         }
     }
 
+    /// The same if the user `id`, who was `earlier`, is known to the directory only by name, and has lost one.
+    pub(crate) fn follow_outage_names(&mut self, id: UserId, earlier: &User) {
+        let Some(user) = self.user(id).filter(|user| user.link.is_none()) else { return };
+        if user.name != earlier.name || earlier.names.iter().any(|it| !user.names.contains(it)) {
+            self.forget_stored_password(id);
+        }
+    }
+
+    /// Deletes the stored passwords of the directory `id` if its `new` settings may find other users. Servers,
+    /// certificates and the service account are what administrators change during an outage, so they do not count.
+    pub(crate) fn follow_outage_directory(&mut self, id: DirectoryId, new: &DirectoryKind) {
+        let planned = self.outage_plan(id).and(self.directory(id));
+        if planned.is_some_and(|old| user_scope(&old.kind) != user_scope(new)) {
+            self.outages.passwords.retain(|_, password| password.directory != id);
+        }
+    }
+
     fn may_have_stored_password(&self, id: UserId) -> bool {
         let is_covered = |user: &User| self.outage_plans().any(|(_, it)| it.covers(self, user));
         self.stored_password(id).is_some() || self.user(id).is_some_and(|user| is_covered(user))
     }
+}
+
+/// The base and the filter by which an LDAP directory finds its users, or its template.
+fn user_scope(kind: &DirectoryKind) -> Option<(&str, &str)> {
+    let DirectoryKind::Ldap(Ldap { bind, .. }) = kind else { return None };
+    Some(match bind {
+        Bind::Template(template) => ("", template),
+        Bind::Search(search) => (&search.base, &search.filter),
+    })
 }

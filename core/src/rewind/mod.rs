@@ -104,8 +104,6 @@ fn has_other_recovery_key(earlier: &State, last: &State) -> bool {
 fn combined(earlier: State, last: State) -> State {
     let mut restrictions = earlier.restrictions;
     restrictions.former_names = last.restrictions.former_names;
-    let mut gateways = earlier.gateways;
-    gateways.blocks.blocked = gateways.blocks.blocked.union(last.gateways.blocks.blocked);
     let transactions = Transactions {
         bindings: earlier.transactions.bindings,
         records: earlier.transactions.records,
@@ -135,7 +133,8 @@ fn combined(earlier: State, last: State) -> State {
         barred_imports: earlier.barred_imports,
         withheld: earlier.withheld,
         restrictions,
-        gateways,
+        gateways: earlier.gateways,
+        outages: earlier.outages.rewound(last.outages),
         attestation_roots: common(&earlier.attestation_roots, &last.attestation_roots),
 
         // These follow from the records above.
@@ -205,6 +204,7 @@ fn combined(earlier: State, last: State) -> State {
         history: last.history,
         forwarded: last.forwarded,
         audit_notices: last.audit_notices,
+        announced_batches: last.announced_batches,
         incidents: last.incidents,
         sent_alerts: last.sent_alerts,
         totals: last.totals,

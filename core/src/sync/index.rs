@@ -126,6 +126,7 @@ impl State {
 
     /// Replaces the link of a user. Every change of a link passes here.
     pub(crate) fn set_link(&mut self, id: UserId, link: Option<SourceLink>) {
+        self.follow_outage_link(id, link.as_ref());
         let Some(user) = self.user_mut(id) else { return };
         let link = link.map(Arc::new);
         if let Some(old) = std::mem::replace(&mut user.link, link.clone()) {

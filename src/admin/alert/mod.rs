@@ -30,7 +30,7 @@ use watchword_core::outbox::address_digest as digest;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_domain_applications::api_key::owner;
-use watchword_domain_applications::gateway::{alert, secret};
+use watchword_domain_applications::gateway::{alert, fault_alert, secret};
 use watchword_domain_applications::logout::alert::overdue_alerts;
 use watchword_domain_operations::backup::schedule::alerts_of_backups;
 use watchword_domain_operations::cluster::lease::alert::{of_lease, of_leases};
@@ -77,6 +77,8 @@ impl Admin {
         alerts.extend(expiry_alert(&state));
         alerts.extend(overdue_alerts(&state, clock::now()));
         alerts.extend(alert::alerts(&state, clock::now()));
+        alerts.extend(crate::emergency::alerts(&state, clock::now().max(state.time())));
+        alerts.extend(fault_alert::alerts(&state));
         alerts.extend(secret::alerts(&state, clock::now()));
         alerts.extend(Schedule::of(&state).and_then(|it| it.alert(&state, clock::now())));
         alerts.retain(|alert| sees_nodes || alert.kind.stops_logins());
@@ -105,7 +107,9 @@ impl Admin {
         // Several nodes may notice the same.
         let mut distinct = BTreeMap::new();
         for alert in alerts {
-            distinct.entry((alert.kind, alert.subject.clone())).or_insert(alert);
+            // Requests from one address may be dropped for several causes.
+            let cause = alert.code.filter(|_| can_be_forged(&alert)).map(|code| code.to_string());
+            distinct.entry((alert.kind, alert.subject.clone(), cause)).or_insert(alert);
         }
         Ok(distinct.into_values().collect())
     }
@@ -154,7 +158,8 @@ fn can_be_forged(alert: &AlertView) -> bool {
                 | AlertCode::DisconnectPending
         )
     );
-    alert.kind == AlertKind::Gateway && !is_own_failure
+    let is_confirmed = alert.code.is_some_and(AlertCode::is_gateway_fault);
+    alert.kind == AlertKind::Gateway && !is_own_failure && !is_confirmed
 }
 
 /// The alerts of a node that reaches no leader. It can speak only for its own site.
@@ -185,7 +190,7 @@ fn of_cut_off(own: &StatusView) -> Vec<AlertView> {
 }
 
 /// The alert about a node that is down. At night, its name and its site say more than its id.
-fn silent(id: NodeId, node: &Node) -> AlertView {
+pub(crate) fn silent(id: NodeId, node: &Node) -> AlertView {
     let known_as =
         [node.name.as_deref(), node.is_witness.then_some("witness"), node.site.as_deref()];
     let known_as = known_as.into_iter().flatten().collect::<Vec<_>>().join(", ");
@@ -287,6 +292,7 @@ mod tests {
             has_reply: false,
             is_of_session: false,
             has_local_password: false,
+            is_emergency: false,
             gateway: None,
             alone: None,
             delay_ms: 0,

@@ -17,7 +17,7 @@ use watchword_domain_applications::client::setup::LDAP_STRANGER;
 use watchword_domain_applications::logout::alert::rejected_logout_alerts;
 use watchword_domain_provisioning::directory::health::with_service_account_alerts;
 
-use crate::Admin;
+use crate::{Admin, DirectoryStatus};
 
 /// How many throttled origins an alert names.
 const ORIGINS_NAMED_MAX: usize = 10;
@@ -58,7 +58,7 @@ impl Admin {
             .chain(rejected_logout_alerts(self, &self.services.request_log.logouts, state))
             .chain(self.services.declaration.alert(self, state));
         let alerts = alerts.chain(self.overload_alert()).chain(self.slow_directory_alerts(state));
-        let alerts = alerts.chain(self.forwarding_alerts(state));
+        let alerts = alerts.chain(DirectoryStatus::of(self).forwarding_alerts(state));
         with_service_account_alerts(self, state, alerts.chain(self.spray_alert()).collect())
     }
 

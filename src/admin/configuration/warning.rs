@@ -130,7 +130,9 @@ pub(super) fn of_outage_plans(Transition { before, after }: &Transition) -> Vec<
     let mut warnings = Vec::new();
     for (id, _) in before.outage_plans().filter(|(id, it)| after.outage_plan(*id) != Some(*it)) {
         let mut losing = before.outage_users(id);
-        losing.retain(|it| before.stored_password(*it).is_some() && after.stored_password(*it).is_none());
+        losing.retain(|it| {
+            before.stored_password(*it).is_some() && after.stored_password(*it).is_none()
+        });
         if let Some(directory) = before.directory(id).filter(|_| !losing.is_empty()) {
             warnings.push(format!(
                 "outage_plans.{}: this deletes the password hashes of {} of its users; only a sign-in \

@@ -51,7 +51,7 @@ fn view(state: &State, secret: ExposedSecret<'_>) -> api::ExposedSecret {
 
 fn sealed(state: &State, secret: Secret) -> api::ExposedSecret {
     match secret {
-        Secret::UserPassword(id) | Secret::UserNtHash(id) => {
+        Secret::UserPassword(id) | Secret::UserNtHash(id) | Secret::StoredPassword(id) => {
             row(Kind::Password, &state.own_name(id), "")
         }
         Secret::UserPin(id, _) => row(Kind::Pin, &state.own_name(id), ""),

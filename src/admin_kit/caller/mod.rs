@@ -6,6 +6,7 @@ pub mod draft;
 pub mod entry_size;
 mod left_behind;
 pub mod owner;
+pub mod packed;
 pub mod peer;
 pub mod read_modify_write;
 pub mod record_version;

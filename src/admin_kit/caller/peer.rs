@@ -39,6 +39,8 @@ pub enum NodeTask {
     Jobs(Value),
     Speed,
     Gateways,
+    Traffic,
+    Diagnosis,
     /// Edit the record of the node that asks.
     EditCaller(MemberEdit),
 }
@@ -48,10 +50,10 @@ impl NodeTask {
     fn refusal_of_witness(&self, node: NodeId) -> AdminError {
         let instead = match self {
             Self::Status => "check the node list, or run on the witness host: watchword status",
-            Self::Sightings { .. } | Self::Gateways => {
+            Self::Sightings { .. } | Self::Gateways | Self::Traffic => {
                 "it does not receive requests from applications"
             }
-            Self::CatchUp | Self::Speed => "it does not process sign-ins",
+            Self::CatchUp | Self::Speed | Self::Diagnosis => "it does not process sign-ins",
             Self::Jobs(_) => "it does not run jobs",
             Self::EditCaller(_) => "it cannot make changes",
             Self::Drain { .. } => "it does not process sign-ins, so it does not need to be drained",

@@ -273,7 +273,9 @@ fn target(state: &State, record: &RecordKey) -> Option<AuditTarget> {
         RecordKey::Role(ref name) => (Kind::Role, state.role(name).map(|_| name.to_string())?),
         RecordKey::Setting(ref key) => (Kind::Setting, key.to_string()),
         RecordKey::Provider(id) => (Kind::Provider, state.provider(id)?.fields.name.to_string()),
-        RecordKey::Directory(id) => (Kind::Directory, state.directory(id)?.name.to_string()),
+        RecordKey::Directory(id) | RecordKey::OutagePlan(id) => {
+            (Kind::Directory, state.directory(id)?.name.to_string())
+        }
         RecordKey::Source(id) => (Kind::Source, state.source(id)?.name.to_string()),
         RecordKey::Key(id) => match state.accesses().get(id)?.holder {
             Holder::Application { client, .. } => return target(state, &RecordKey::Client(client)),

@@ -227,6 +227,7 @@ fn advice(reason: Reason) -> &'static str {
             "The response arrived too late or was a duplicate. Ask the user to sign in again."
         }
         ClientRemoved => "The application was removed during the sign-in.",
+        GatewayBlocked => "An administrator blocked the gateway. Ask the user to use another one.",
         Declined => {
             "The user denied the request. Ask whether someone else may have tried to sign in."
         }

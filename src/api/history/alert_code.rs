@@ -64,6 +64,7 @@ alert_codes! {
     SyslogUnavailable = "syslog_unavailable", Syslog: "Syslog server unavailable";
     DirectoryUnavailable = "directory_unavailable", Directory: "Directory unavailable";
     DirectoryForwarded = "directory_forwarded", Directory: "Directory reached through another node";
+    DirectoryEmergency = "directory_emergency", Directory: "Directory outage plan in use";
     DirectorySlow = "directory_slow", Directory: "Slow directory";
     ServiceAccountRejected = "service_account_rejected", Directory: "Service account rejected";
     ServiceAccountPasswordExpired = "service_account_password_expired", Directory: "Service account password expired";
@@ -71,6 +72,11 @@ alert_codes! {
     PreviousSecretExpiring = "previous_secret_expiring", Certificate: "Previous shared secret expiring";
     ApiKeyHeld = "api_key_held", Certificate: "API key needs a new owner";
     DeliveryFailed = "delivery_failed", Provider: "Delivery failed";
+    GatewaySecretMismatch = "gateway_secret_mismatch", Gateway: "Gateway uses a wrong shared secret";
+    GatewayUnsigned = "gateway_unsigned", Gateway: "Gateway stopped signing requests";
+    GatewayAddressChanged = "gateway_address_changed", Gateway: "Gateway IP address changed";
+    GatewayUnmatched = "gateway_unmatched", Gateway: "Gateway no longer matches its application";
+    GatewaySilent = "gateway_silent", Gateway: "Gateway silent";
     SharedSecretMismatch = "shared_secret_mismatch", Gateway: "Shared secret mismatch";
     MessageAuthenticatorMissing = "message_authenticator_missing", Gateway: "Message-Authenticator missing";
     UnknownRadiusClient = "unknown_radius_client", Gateway: "Unknown RADIUS client";
@@ -112,6 +118,18 @@ impl AlertCode {
         let (Advice { text, remedy }, subject) = (what.into(), subject.to_string());
         AlertView { kind: self.kind(), code: Some(self), subject, text, remedy, time: None }
     }
+
+    /// Whether it says that a known gateway has stopped working.
+    pub fn is_gateway_fault(self) -> bool {
+        matches!(
+            self,
+            Self::GatewaySecretMismatch
+                | Self::GatewayUnsigned
+                | Self::GatewayAddressChanged
+                | Self::GatewayUnmatched
+                | Self::GatewaySilent
+        )
+    }
 }
 
 impl AlertView {
@@ -122,7 +140,7 @@ impl AlertView {
 
     /// Whether somebody should act at once.
     pub fn is_critical(&self) -> bool {
-        self.kind.is_critical()
+        (self.kind.is_critical() || self.code.is_some_and(AlertCode::is_gateway_fault))
             && !self.is_maintenance()
             && !matches!(
                 self.code,

@@ -167,6 +167,10 @@ pub struct AttemptView {
     /// in, so its time is earlier than that of the attempts before it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub alone: Option<DecidedAloneView>,
+    /// Whether the directory's outage plan applied: a stored password was checked instead of the directory.
+    /// With `test`, it was a drill.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub emergency: bool,
     /// The ID of the node that has answered. Absent before feature level 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<u64>,
@@ -227,7 +231,9 @@ impl AttemptView {
         let tester = self.test.as_ref().map(|it| it.by.as_deref().unwrap_or("an administrator"));
         let test = tester.map(|name| format!("test by {name}"));
         let former = self.former_client.as_ref().map(|name| format!("named {name} at the time"));
-        test.into_iter().chain(former).collect::<Vec<_>>().join(", ")
+        let plan = if self.test.is_some() { "outage drill" } else { "directory emergency" };
+        let emergency = self.emergency.then(|| plan.to_owned());
+        emergency.into_iter().chain(test).chain(former).collect::<Vec<_>>().join(", ")
     }
 
     /// `name`, which is its client or its application, with that note.

@@ -51,8 +51,9 @@ pub struct DiagnosisView {
     /// The user who was asked about.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user: Option<DiagnosedUser>,
-    /// The requests of all gateways.
-    pub total: RequestCounts,
+    /// The requests of all gateways. Absent if the caller's role covers only some groups.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub total: Option<RequestCounts>,
     /// The gateways that fail, then the busiest.
     pub gateways: Vec<GatewayTraffic>,
     /// The sum of the gateways that are not listed.
@@ -211,17 +212,17 @@ state_words! {
 
 impl DiagnosisView {
     /// The requests of all gateways, as a sentence.
-    pub fn totals(&self) -> String {
-        let RequestCounts { allowed, denied, unanswered } = self.total;
+    pub fn totals(&self) -> Option<String> {
+        let RequestCounts { allowed, denied, unanswered } = self.total?;
         let period = match self.minutes {
             1 => "minute".to_owned(),
             minutes => format!("{minutes} minutes"),
         };
         let gap = if self.silent_nodes.is_empty() { "" } else { " Not all nodes have reported." };
-        format!(
+        Some(format!(
             "RADIUS requests in the last {period}: {allowed} allowed, {denied} denied, \
              {unanswered} unanswered.{gap}"
-        )
+        ))
     }
 }
 

@@ -3,7 +3,9 @@
 pub(crate) mod alert_code;
 pub(crate) mod attempt;
 pub(crate) mod audit;
+pub(crate) mod cause_code;
 pub(crate) mod coverage;
+pub(crate) mod diagnosis;
 pub(crate) mod evidence;
 pub(crate) mod evidence_wording;
 pub(crate) mod gateway_identity;

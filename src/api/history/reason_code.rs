@@ -173,6 +173,7 @@ reason_codes! {
     }
     denied at Request {
         Reason::ClientRemoved => ApplicationRemoved = "application_removed": "Application removed",
+        Reason::GatewayBlocked => GatewayBlocked = "gateway_blocked": "Gateway blocked",
         Reason::NeedsCluster => UnavailableOffline = "unavailable_offline": "Not available in offline mode",
         Reason::ChallengeExpired => ChallengeExpired = "challenge_expired": "Challenge expired",
         Reason::ChallengeAnswered => ChallengeReused = "challenge_reused": "Challenge already answered",

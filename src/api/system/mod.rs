@@ -11,6 +11,7 @@ pub(crate) mod dictionary;
 pub(crate) mod directory;
 pub(crate) mod directory_setup;
 pub(crate) mod mail;
+pub(crate) mod outage_plan;
 pub(crate) mod outbox;
 pub(crate) mod passkey;
 pub(crate) mod policy;

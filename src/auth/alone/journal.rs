@@ -314,6 +314,7 @@ mod tests {
                 browser: Default::default(),
                 is_of_session: false,
                 has_local_password: false,
+                is_emergency: false,
                 gateway: None,
                 verdict: Verdict::Refused(Reason::PasscodeWrong),
                 has_reply: false,

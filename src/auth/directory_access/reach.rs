@@ -57,11 +57,18 @@ impl DirectoryAccess {
             }
             _ => error.diagnosis().is_some_and(|it| it.condition == Condition::Unreachable),
         };
-        is_unanswered
-            && health.condition == Condition::Unreachable
-            && !health.is_stalled
-            && health.helper.is_none()
+        is_unanswered && has_no_way(&health)
     }
+
+    /// The same by the latest probe, for a directory that the request has not come to.
+    pub(crate) async fn is_out_of_reach(self: Arc<Self>, id: DirectoryId) -> bool {
+        let health = health_of(self.probed_report(id).await, id);
+        health.is_some_and(|health| health.is_confirmed && has_no_way(&health))
+    }
+}
+
+fn has_no_way(health: &DirectoryHealth) -> bool {
+    health.condition == Condition::Unreachable && !health.is_stalled && health.helper.is_none()
 }
 
 fn health_of(report: NodeReport, id: DirectoryId) -> Option<DirectoryHealth> {

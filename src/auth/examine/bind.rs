@@ -69,12 +69,14 @@ impl Verifier {
         if answer == Answer::Wrong
             && let Some(second) = second
         {
+            self.keep_password(context, bind.directory, Some(&split), answer)?;
             let asked = Box::pin(bind.check_second_reading(&second.password)).await;
             let second_answer = asked.as_ref().ok().copied();
             Box::pin(self.note_second_reading(context, &second, second_answer)).await?;
             answer = asked?;
             split = second;
         }
+        self.keep_password(context, bind.directory, Some(&split), answer)?;
         match first_proof(context.request, bind, answer) {
             Ok(first) => {
                 let passcode = split.passcode.unwrap_or_default();

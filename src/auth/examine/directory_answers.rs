@@ -11,6 +11,7 @@ use watchword_base::clock;
 use watchword_core::command::LearnServer;
 use watchword_core::directory::Directory;
 use watchword_core::id::DirectoryId;
+use watchword_core::state::State;
 use watchword_core::user::name::UserName;
 use watchword_directory::{Answer, EntryRef, Question, Reply};
 use zeroize::Zeroizing;
@@ -24,6 +25,8 @@ pub(crate) struct DirectoryAnswers {
     /// The name that the client has sent, if the user's name here is another. First in canonical
     /// form, then as it was typed.
     alias: OnceLock<(UserName, SmolStr)>,
+    /// [`State::stored_password_generation`] before any directory was asked.
+    generation: OnceLock<u64>,
 }
 
 struct CachedAnswer {
@@ -66,6 +69,21 @@ impl DirectoryAnswers {
     /// Whether any directory has answered.
     pub(crate) fn is_empty(&self) -> bool {
         self.all.lock().unwrap_or_else(PoisonError::into_inner).is_empty()
+    }
+
+    /// Whether the directory `id` has.
+    pub(crate) fn has_answer_of(&self, id: DirectoryId) -> bool {
+        let answers = self.all.lock().unwrap_or_else(PoisonError::into_inner);
+        answers.iter().any(|one| one.directory == id)
+    }
+
+    /// Remembers the generation of the stored passwords, if this is the request's first examination.
+    pub(crate) fn note_generation(&self, state: &State) {
+        self.generation.get_or_init(|| state.stored_password_generation());
+    }
+
+    pub(crate) fn generation(&self) -> Option<u64> {
+        self.generation.get().copied()
     }
 
     /// Whether a directory got the password and never said whether it is right.

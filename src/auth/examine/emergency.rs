@@ -41,7 +41,7 @@ impl Request {
 }
 
 impl Verifier {
-    /// Goes on after the directory `id` has failed with `error`: by the stored password if that may replace
+    /// Continues after the directory `id` has failed with `error`: by the stored password if that may replace
     /// it, or else not at all. The emergency ends a moment after the directory returns, so the node checks
     /// that it is still unreachable.
     pub(super) async fn examine_without_directory(
@@ -50,11 +50,27 @@ impl Verifier {
         id: DirectoryId,
         error: DirectoryError,
     ) -> Result<Examination, Error> {
-        let applies = context.emergency_password.as_ref().is_some_and(|it| it.directory == id)
-            && !context.request.directory_answers.has_answer_of(id)
-            && self.directories.is_outage(id, &error);
+        let applies = !context.request.directory_answers.has_answer_of(id)
+            && self.directories.is_outage(id, &error)
+            && self.is_down_up_to_stored(context, id).await;
         let examination = if applies { self.examine_stored_password(context).await? } else { None };
         examination.ok_or(Error::Directory(error))
+    }
+
+    /// Whether the stored password is of the directory `failed`, or of a later one, and no directory up to that
+    /// one can be asked either.
+    async fn is_down_up_to_stored(&self, context: &LoginContext<'_>, failed: DirectoryId) -> bool {
+        let Some(stored) = &context.emergency_password else { return false };
+        for source in context.sources.iter().skip_while(|it| **it != Source::Directory(failed)) {
+            let Source::Directory(id) = *source else { continue };
+            if id != failed && !self.directories.clone().is_out_of_reach(id).await {
+                return false;
+            }
+            if id == stored.directory {
+                return true;
+            }
+        }
+        false
     }
 
     /// Examines the password of a drill as in an emergency. No directory is asked.

@@ -98,6 +98,8 @@ pub struct Request {
     pub trace: Option<Trace>,
     /// The client that an administrator's test is about.
     pub tested_client: Option<ClientId>,
+    /// Whether that test uses the stored password, as a sign-in during a directory outage would.
+    pub is_outage_drill: bool,
     /// Whether a right first factor leads to a ticket, and not yet to a question.
     pub(crate) wants_ticket: bool,
     /// The first factor that a ticket shows, and whose it is. Then the credential is the second factor.
@@ -209,6 +211,7 @@ impl Request {
             may_restart: false,
             trace: None,
             tested_client: None,
+            is_outage_drill: false,
             wants_ticket: false,
             first_shown: None,
             directory_answers: DirectoryAnswers::default(),

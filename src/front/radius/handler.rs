@@ -22,14 +22,15 @@ use std::time::Duration;
 
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 use watchword_core::client::RadiusCapabilities;
-use watchword_core::gateway::GatewayReport;
+use watchword_core::gateway::{GatewayReport, RadiusGateway};
 use watchword_core::id::ClientId;
-use watchword_core::login::attempt::Acceptance;
+use watchword_core::login::attempt::{Acceptance, Reason};
 
 use super::accounting_record;
 use super::authenticity::{RadsecSession, SenderProof, check_authentic};
 use super::client::{ClientTable, KnownClient};
 use super::drop_cause::DropCause;
+use super::dropped::DropRecorder;
 use super::duplicate::{CacheLimits, CacheLookup, DuplicateCache, InFlight, RequestKey};
 use super::eap::{EapFront, Round};
 use super::gateway::Origin;
@@ -42,6 +43,7 @@ use crate::RadiusConfig;
 use crate::metrics as names;
 use watchword_auth::{
     AccountingResult, Logins, Observations, Outcome, QueueFull, RecentError, Relayed, RequestStage,
+    TrafficEvent,
 };
 use watchword_base::balancer::{Datagram, DatagramSessions, HeaderFault};
 use watchword_base::error_chain::chain;
@@ -68,6 +70,7 @@ pub struct RadiusHandler {
     sessions: DatagramSessions,
     virtual_addresses: Vec<IpAddr>,
     clients: ClientTable,
+    drops: DropRecorder,
     duplicates: DuplicateCache,
     rates: RateLimiter<ClientId>,
     eap: Arc<EapFront>,
@@ -80,7 +83,7 @@ pub struct RadiusHandler {
 /// A request that has passed all checks before the authentication.
 pub struct CheckedRequest {
     client: Arc<KnownClient>,
-    datagram: Box<[u8]>,
+    datagram: Arc<[u8]>,
     origin: Origin,
     service: Service,
     is_eap_round: bool,
@@ -165,6 +168,7 @@ impl RadiusHandler {
             ),
             eap: EapFront::new(logins.clone(), keys.clone()),
             observations: logins.observations.clone(),
+            drops: DropRecorder::new(logins.clone()),
             logins,
             clients: ClientTable::new(keys),
             duplicates: DuplicateCache::new(CacheLimits { keep_ms, ..CacheLimits::default() }),
@@ -207,21 +211,20 @@ impl RadiusHandler {
             }
             Err(fault) => Err(fault),
         };
-        let (cause, source) = match sent {
+        match sent {
             Ok((source, payload)) => {
                 let balancer = (source != peer).then(|| peer.ip().to_canonical());
                 let origin = Origin { source, via: balancer.or(self.as_virtual(destination)) };
                 match self.try_receive(payload, origin, peer, endpoint) {
                     Ok(received) => return received,
-                    Err(cause) => (cause, source),
+                    Err(cause) => self.report_drop(cause, source, payload),
                 }
             }
             Err(fault) => {
                 self.sessions.balancers().report(peer.ip(), fault);
-                (DropCause::ProxyHeader(fault), peer)
+                self.report_drop(DropCause::ProxyHeader(fault), peer, datagram);
             }
-        };
-        self.report_drop(cause, source);
+        }
         Disposition::Dropped
     }
 
@@ -238,7 +241,7 @@ impl RadiusHandler {
     /// Counts a datagram that is dropped unread, because it has waited too long.
     pub(super) fn shed(&self, peer: SocketAddr) {
         self.counters.requests.increment(1);
-        self.report_drop(DropCause::Overload, peer);
+        self.report_drop(DropCause::Overload, peer, &[]);
     }
 
     /// Who has sent a datagram that `balancer` has not given a header: the gateway that its session
@@ -268,7 +271,7 @@ impl RadiusHandler {
         let source = origin.source;
         let packet = Packet::parse(datagram)?;
         let client = self.find_client(&packet, source)?;
-        self.check_not_blocked(&client, source)?;
+        self.check_not_blocked(source)?;
         let capabilities = || self.capabilities(&client, source);
         let proof = check_authentic(&packet, &client, capabilities)?;
         if let Some((_, until)) = client.previous_secret
@@ -290,9 +293,9 @@ impl RadiusHandler {
         self.admit(packet, client, origin, proof, Some((endpoint.number, peer)))
     }
 
-    fn check_not_blocked(&self, client: &KnownClient, source: SocketAddr) -> Result<(), DropCause> {
-        let gateway = gateway::gateway(client, source);
-        if self.logins.look(|state| state.gateways().blocks.has(gateway)) {
+    fn check_not_blocked(&self, source: SocketAddr) -> Result<(), DropCause> {
+        let address = source.ip().to_canonical();
+        if self.logins.look(|state| state.blocks_address(address)) {
             return Err(DropCause::Blocked);
         }
         Ok(())
@@ -332,7 +335,7 @@ impl RadiusHandler {
     ) -> Result<Disposition, DropCause> {
         self.counters.requests.increment(1);
         self.try_receive_tls(session, bytes, origin).or_else(|cause| {
-            self.report_drop(cause, origin.source);
+            self.report_drop(cause, origin.source, bytes);
             if cause.ends_connection() { Err(cause) } else { Ok(Disposition::Dropped) }
         })
     }
@@ -345,7 +348,7 @@ impl RadiusHandler {
     ) -> Result<Disposition, DropCause> {
         let source = origin.source;
         let packet = Packet::parse(bytes)?;
-        self.check_not_blocked(&session.client, source)?;
+        self.check_not_blocked(source)?;
         let proof = session.check(&packet)?;
         if packet.code == Code::StatusServer {
             // This port has both services. A node that cannot commit cannot serve logins, so it
@@ -430,7 +433,7 @@ impl RadiusHandler {
         }))
     }
 
-    /// Notes an Access-Request for the coverage and for a drill, which may ignore it.
+    /// Notes an Access-Request for the coverage, for the watch over gateways, and for a drill, which may ignore it.
     fn observe(
         &self,
         packet: &Packet<'_>,
@@ -447,6 +450,15 @@ impl RadiusHandler {
             gateway::first_request(packet, id, client, origin.source)
         };
         let begins_sign_in = packet.first(AttributeType::STATE).is_none();
+        let event = if !proof.is_protected && !shared_address::proves_secret(packet, &proof.secret)
+        {
+            TrafficEvent::Unproven
+        } else if begins_sign_in {
+            TrafficEvent::Heard
+        } else {
+            TrafficEvent::Continued
+        };
+        monitor.traffic.note(gateway::gateway(client, origin.source), event);
         if begins_sign_in && monitor.drill.ignores(first_request) {
             Err(DropCause::Drill)
         } else {
@@ -520,17 +532,18 @@ impl RadiusHandler {
     pub async fn answer(&self, checked: CheckedRequest) -> Option<Arc<[u8]>> {
         let source = checked.origin.source;
         let received = checked.received;
-        let client = checked.client.clone();
+        let sender = gateway::gateway(&checked.client, source);
+        let datagram = checked.datagram.clone();
         let reply = match checked.service {
-            Service::Authentication => self.try_answer(checked).await,
+            Service::Authentication => self.try_answer(checked).await.inspect_err(|_| {
+                self.observations.gateways.traffic.note(sender, TrafficEvent::Unanswered);
+            }),
             // In a box, so that logins do not carry its size.
             Service::Accounting => Box::pin(self.try_account(checked)).await,
         };
         self.counters.in_flight.decrement(1);
         self.counters.seconds.record(clock::monotonic().saturating_sub(received));
-        // The request may have waited for its user while its gateway was blocked.
-        let reply = self.check_not_blocked(&client, source).and(reply);
-        reply.map_err(|cause| self.report_drop(cause, source)).ok()
+        reply.map_err(|cause| self.report_drop(cause, source, &datagram)).ok()
     }
 
     /// Answers a round of EAP that another node has forwarded.
@@ -542,6 +555,7 @@ impl RadiusHandler {
     async fn try_answer(&self, checked: CheckedRequest) -> Result<Arc<[u8]>, DropCause> {
         let CheckedRequest { client, datagram, origin, proof, token, received, .. } = checked;
         let source = origin.source;
+        let sender = gateway::gateway(&client, source);
         let packet = Packet::parse(&datagram)?;
         let mut buffer = Vec::new();
         let built = if checked.is_eap_round {
@@ -549,7 +563,7 @@ impl RadiusHandler {
             // In a box, so that other logins do not carry its size.
             let reply = Box::pin(self.eap.answer(round)).await?;
             let built = check_built(reply.build(&mut buffer, &packet, &proof.secret), &client)?;
-            built.map(|()| self.count(reply.code()))
+            built.map(|()| self.count(sender, reply.code()))
         } else {
             let decided = match read_request(&packet, &client, &proof, source, &self.logins) {
                 Some(request) => decide(&self.logins, request, &client, (source, received)).await?,
@@ -571,10 +585,13 @@ impl RadiusHandler {
                     if !proof.is_protected && code_of(&outcome) != Code::AccessReject {
                         let report = gateway::report(&packet, &client, &proof, origin);
                         self.observations.gateways.requests.note(report);
+                        if !shared_address::proves_secret(&packet, &proof.secret) {
+                            self.observations.gateways.traffic.note(sender, TrafficEvent::Heard);
+                        }
                     }
                     let built = build_reply(&mut buffer, &outcome, &packet, &proof.secret);
                     check_built(built, &client)?.map(|()| {
-                        self.count(code_of(&outcome));
+                        self.count(sender, code_of(&outcome));
                         self.learn(&outcome, &packet, (&client, source), proof.is_signed);
                     })
                 }
@@ -584,7 +601,7 @@ impl RadiusHandler {
         if let Err(cause) = built {
             refuse(&mut buffer, &[], &packet, &proof.secret)
                 .map_err(|_| DropCause::ReplyTooLong)?;
-            self.count(Code::AccessReject);
+            self.count(sender, Code::AccessReject);
             cause.report(source);
         }
         let reply: Arc<[u8]> = buffer.into();
@@ -594,7 +611,8 @@ impl RadiusHandler {
 
     /// Counts a packet without a reply under its cause, and logs at most one a second for each
     /// cause.
-    fn report_drop(&self, cause: DropCause, source: SocketAddr) {
+    fn report_drop(&self, cause: DropCause, source: SocketAddr, bytes: &[u8]) {
+        self.drops.record(cause, source.ip(), bytes, self.clients());
         if let Some(error) = cause.recent_error(source.ip()) {
             self.observations.recent_errors.record(error);
         }
@@ -651,13 +669,19 @@ impl RadiusHandler {
         Ok(reply)
     }
 
-    fn count(&self, code: Code) {
-        let replies = match code {
-            Code::AccessAccept => &self.counters.accepts,
-            Code::AccessChallenge => &self.counters.challenges,
-            _ => &self.counters.rejects,
-        };
-        replies.increment(1);
+    fn count(&self, gateway: RadiusGateway, code: Code) {
+        let traffic = &self.observations.gateways.traffic;
+        match code {
+            Code::AccessAccept => {
+                self.counters.accepts.increment(1);
+                traffic.note(gateway, TrafficEvent::Allowed);
+            }
+            Code::AccessChallenge => self.counters.challenges.increment(1),
+            _ => {
+                self.counters.rejects.increment(1);
+                traffic.note(gateway, TrafficEvent::Denied);
+            }
+        }
     }
 
     /// What accepted logins from `source` have shown. Among clients with one secret, the NAS-Identifier
@@ -730,6 +754,10 @@ pub(super) async fn decide(
     let result = logins.for_client(client.id).authenticate(request).await;
     note(RequestStage::of(&result));
     let error = match result {
+        // The request was under way when its gateway was blocked.
+        Ok(Outcome::Reject { reason: Reason::GatewayBlocked, .. }) => {
+            return Err(DropCause::Blocked);
+        }
         Ok(outcome) => return Ok(Ok(outcome)),
         Err(watchword_auth::Error::Busy) => return Err(DropCause::Overload),
         Err(error) => error,

@@ -219,6 +219,7 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::GroupUnknown
         | Refusal::PolicyUnknown
         | Refusal::CampaignUnknown
+        | Refusal::OutagePlanUnknown
         | Refusal::NoteUnknown
         | Refusal::ExemptionUnknown
         | Refusal::HelpCallUnknown
@@ -304,6 +305,8 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::TwoPeopleNeeded
         | Refusal::DrillRunning(_)
         | Refusal::DrillNotRunning
+        | Refusal::EmergencyActive
+        | Refusal::EmergencyInactive
         | Refusal::DrillLeavesNoNode
         | Refusal::NotRestorable
         | Refusal::RevertWouldOpen
@@ -325,6 +328,7 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::RoleNotForGroups(_)
         | Refusal::PolicyUnfit { .. }
         | Refusal::BuiltInLimited
+        | Refusal::OutagePlanInvalid(_)
         | Refusal::ExemptionImpossible(_)
         | Refusal::CertificateMalformed
         | Refusal::KeyMalformed

@@ -26,7 +26,7 @@ use super::metric_help::with_help;
 use super::process_metrics;
 use super::route::BodyLimits;
 use metrics_exporter_prometheus::formatting::sanitize_label_value;
-use watchword_admin::{Admin, AlertGauge, WitnessAdmin};
+use watchword_admin::{Admin, AlertGauge, DirectoryStatus, WitnessAdmin};
 use watchword_api::{SiteView, StatusView, TransferredData};
 
 /// Largest request body, in bytes. No handler reads one.
@@ -263,7 +263,7 @@ async fn radius_ready(State(state): State<HealthState>) -> (StatusCode, String) 
         return not_ready("a failover drill is running");
     }
     if let Monitored::Full(admin) = &state.node
-        && let Some(reason) = admin.lost_directory()
+        && let Some(reason) = DirectoryStatus::of(admin).lost_directory()
     {
         return not_ready(&reason);
     }

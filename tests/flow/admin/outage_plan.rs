@@ -11,8 +11,8 @@ use watchword_api::{
 use super::evidence::review::revert_all;
 use super::evidence::session;
 use crate::harness::{
-    Accepted, LdapDirectory, Nas, Outcome as _, Scene, Tab, User, assert_says, flow,
-    ldap_password, press, text,
+    Accepted, LdapDirectory, Nas, Outcome as _, Scene, Tab, User, assert_says, flow, ldap_password,
+    press, text,
 };
 
 const PAGE: &str = "/directories/named/ad/outage";

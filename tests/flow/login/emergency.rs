@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use watchword_admin::BackgroundTask;
 use watchword_api::{self as api, AlertCode, AlertView};
-use watchword_core::command::{SetOutagePlan, StartEmergency, StopEmergency};
+use watchword_core::command::{
+    AddDirectory, PutDirectory, SetOutagePlan, StartEmergency, StopEmergency,
+};
+use watchword_core::directory::{Bind, DirectoryKind, Ldap};
 use watchword_core::id::DirectoryId;
 use watchword_core::login::attempt::Reason;
 use watchword_core::outage::{OutagePlan, OutageStart};
@@ -274,5 +277,22 @@ fn push_notification_works_after_a_new_data_key_until_the_emergency_is_stopped()
             let said = app.say(approval(None, "")).await;
             assert_eq!(company.vpn.receive(&sent).await.code, code, "{said:?}");
         }
+    });
+}
+
+#[test]
+fn directory_that_is_asked_first_and_is_down_too_keeps_nobody_out() {
+    flow(async |at| {
+        let mut company = Company::new(&at, OutageStart::Automatic).await;
+        let other = at.look(|state| state.directory(company.id).expect("added").kind.clone());
+        let DirectoryKind::Ldap(ldap) = other else { panic!("another kind") };
+        let bind = Bind::Template("uid={user},dc=example".into());
+        let kind = DirectoryKind::Ldap(Ldap { bind, ..ldap });
+        let put = PutDirectory { id: DirectoryId([9; 16]), name: "other".into(), kind };
+        at.carry_out(AddDirectory(put)).await;
+        at.edit_client("vpn", |policy| policy.first_factor = text("other,ad")).await.done();
+        company.turn(LdapMood::Down).await;
+        assert_eq!(company.sign_in(&ldap_password("jo")).await, Some(Accepted));
+        assert_eq!(company.sign_in("a guess").await, Some(Rejected));
     });
 }

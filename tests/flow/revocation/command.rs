@@ -31,7 +31,11 @@ commands! {
         Revert SyncPeople TakeOverKey UnblockGateway UnblockUser
     }
     others {
+        // These replace a password check, and give no right. `core/tests/state/login/outage` checks them.
+        ForgetPasswords NoteOutage RemoveOutagePlan SetOutagePlan StartEmergency StopEmergency
+        StorePassword
         BlockGateway FinishReview NameReviewer ReportGateways
+        LearnGatewayHabits RecordGatewayFaults
         NoteExposure Reinstate // No history has a restore. `core/tests/state/rewind.rs` checks these.
         ActivateApp AddDirectory AddFirstOwner AddGroup AddNote AddOwnerLink AddProvider AddSource
         AddTotals AdmitNode AdvanceDevice AdvanceMeasuredTime AdvanceOrder AnswerChallenge

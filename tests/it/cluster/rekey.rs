@@ -199,6 +199,7 @@ fn owner(state: &State, secret: Secret) -> Owner {
         Secret::UserPassword(id) => Owner::UserPassword(id),
         Secret::UserNtHash(id) => Owner::UserNtHash(id),
         Secret::BackupPassphrase => Owner::BackupPassphrase,
+        Secret::StoredPassword(id) => Owner::StoredPassword(id),
         Secret::DeviceKey(id) | Secret::AppToken(id) => Owner::DeviceKey(id),
         Secret::ClientSecret(id) | Secret::PreviousClientSecret(id) => Owner::ClientSecret(id),
         Secret::AuthorityKey => {

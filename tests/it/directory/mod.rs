@@ -3,6 +3,7 @@
 mod active_directory;
 mod expired_password;
 mod ldap;
+mod outage_plan;
 mod passkey_alone;
 mod radius_server;
 mod reading;

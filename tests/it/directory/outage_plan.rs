@@ -43,7 +43,9 @@ fn an_emergency_is_started_and_ended_on_the_host_while_the_directory_is_down() {
     assert!(node.cli(&["alert", "list"]).stdout.contains("outage plan"));
     outage("start corp").refused();
     node.cli(&["group", "add", "extra"]).done();
-    assert!(outage("set corp --group extra --application vpn").refused().contains("Removing on-call"));
+    assert!(
+        outage("set corp --group extra --application vpn").refused().contains("Removing on-call")
+    );
     let longer = outage("set corp --group extra --application vpn --yes");
     assert!(longer.stderr.contains("still ends at"), "{longer}");
     let shown = outage("show corp").done();

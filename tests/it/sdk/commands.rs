@@ -210,6 +210,13 @@ directory ous staff sales => refused
 directory ous staff sales => refused
 directory servers staff => no servers are available
 directory trust staff
+directory outage show staff
+directory outage set staff --group none --application none => none
+directory outage users staff => not found
+directory outage drill staff jo => not found
+directory outage start staff => not found
+directory outage end staff => outage plan
+directory outage remove staff => not found
 sync add staff --preset openldap
 sync edit staff --every 1h
 sync pause staff
@@ -321,6 +328,8 @@ certificate eap upload CA => private key is missing
 certificate eap remove
 alert dismiss jo
 alert list
+diagnose
+diagnose jo --minutes 5
 alert test => no alert recipients
 mail preview invitation --user jo
 setup
@@ -378,8 +387,15 @@ fn only_reads(words: &[&str]) -> bool {
 }
 
 /// The commands in `REMOTE` that no release has yet.
-const UNRELEASED: [&str; 5] =
-    ["gateway block", "gateway unblock", "backup-schedule add-mirror", "outbox", "recovery-key"];
+const UNRELEASED: [&str; 7] = [
+    "diagnose",
+    "directory outage",
+    "gateway block",
+    "gateway unblock",
+    "backup-schedule add-mirror",
+    "outbox",
+    "recovery-key",
+];
 
 #[test]
 fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {

@@ -43,6 +43,7 @@ pub(crate) fn delete_application(state: &mut State, at: Moment, id: ClientId) {
     state.accesses.logouts.forget_client(id);
     state.browsers.end_all_at(id);
     state.campaigns.forget_client(id);
+    state.outages.forget_client(id);
     state.end_exemptions(|_, scope| scope == ExemptionScope::Client(id));
     state.capabilities.retain_addresses(id, |_| false);
     state.clients_revision = at.index;

@@ -64,6 +64,7 @@ pub(super) fn store_directory(
     if let Some(&source) = sources.first().filter(|_| !can_search) {
         return Err(Refusal::UsedBySource(state.source_name(source)));
     }
+    state.follow_outage_directory(put.id, &put.kind);
     // Another base or account may show other people.
     for source in sources {
         state

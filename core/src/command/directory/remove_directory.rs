@@ -3,6 +3,7 @@
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject, Target};
+use crate::command::outage::record::close_emergency;
 use crate::command::{Apply, Moment, RecordDigest, RecordVersion, Refusal};
 use crate::id::DirectoryId;
 use crate::login::access::old_server::FormerNames;
@@ -33,6 +34,8 @@ impl Apply for RemoveDirectory {
         if let Some((_, source)) = state.sources_of_directory(id).next() {
             return Err(Refusal::UsedBySource(source.name.clone()));
         }
+        close_emergency(state, id, at.now);
+        state.outages.remove_plan(id);
         state.directories.remove(&id);
         state.directories_revision = at.index;
         if !state.may_have_old_server() {

@@ -38,7 +38,7 @@ impl Audited for ForgetGateway {
 }
 
 /// What the audit log calls a gateway.
-pub(super) fn gateway_subject(state: &State, gateway: RadiusGateway) -> Subject {
+pub(in crate::command) fn gateway_subject(state: &State, gateway: RadiusGateway) -> Subject {
     let RadiusGateway { client, address } = gateway;
     Subject::new(&format!("{} ({address})", client_name(state, client)), Target::None)
 }

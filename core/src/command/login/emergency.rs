@@ -55,6 +55,7 @@ pub(super) fn emergency_refusal(finding: Finding) -> Option<Reason> {
 }
 
 /// Deletes the user's stored password if a directory has said that the account or its password no longer works.
+/// A lockout says neither, and anybody can cause one.
 pub(super) fn follow_directory_answer(state: &mut State, claim: &LoginClaim) {
     let is_refused = matches!(
         claim.finding,
@@ -62,7 +63,6 @@ pub(super) fn follow_directory_answer(state: &mut State, claim: &LoginClaim) {
             | Finding::Failed(
                 Reason::DirectoryDisabled
                     | Reason::DirectoryExpired
-                    | Reason::DirectoryLocked
                     | Reason::DirectoryRestricted
                     | Reason::PasswordExpired
                     | Reason::PasswordMustChange

@@ -55,7 +55,7 @@ pub(super) fn is_outdated(
         Reason::NotInGroup => !is_outsider(state, at, command, policy),
         Reason::GuessBudgetSpent => command.user.is_some_and(|id| !state.is_budget_spent(id)),
         Reason::AwaitingSync => !command.user.is_some_and(|id| state.awaits_sync(id, at.now)),
-        Reason::NetworkDenied => policy.is_some(),
+        Reason::NetworkDenied | Reason::GatewayBlocked => policy.is_some(),
         Reason::DeviceMissing => user.is_some_and(|user| !user.devices.is_empty()),
         Reason::Undelivered => user
             .zip(policy)

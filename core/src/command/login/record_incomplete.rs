@@ -67,6 +67,7 @@ impl Apply for RecordIncomplete {
                 browser: login.browser,
                 is_of_session: false,
                 has_local_password: false,
+                is_emergency: false,
                 verdict: Verdict::Refused(login.reason),
                 has_reply: false,
                 alone: None,

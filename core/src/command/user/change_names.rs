@@ -37,6 +37,7 @@ impl Apply for ChangeNames {
         add.iter().try_for_each(|name| next.add_name(id, name))?;
         remove.iter().try_for_each(|name| next.take_name(id, name))?;
         next.remember_lost_names(id, old);
+        next.follow_outage_names(id, old);
         *state = next;
         Ok(())
     }

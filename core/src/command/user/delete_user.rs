@@ -71,6 +71,7 @@ pub(crate) fn delete_account(state: &mut State, at: Moment, id: UserId) {
     state.revoke(id, AccountEvent::ShutOut);
     state.revoked_before.remove(&id);
     state.ticket_generations.remove(&id);
+    state.forget_outage_user(id);
     state.guesses.remove(&id);
     state.denied_inputs.remove(&id);
     state.habits.remove(&id);

@@ -1,6 +1,7 @@
 //! What a sync does to a password that is stored for an outage.
 
 use watchword_core::command::UnlinkUser;
+use watchword_core::outage::OutageObstacle;
 
 use super::*;
 
@@ -25,6 +26,9 @@ fn new_password_deletes_the_hash_and_the_old_one_is_not_stored_again() {
     let mut replica = planned();
     replica.run(alice(8));
     assert!(!replica.has_stored_password());
+    let access =
+        replica.state.outage_access(directory_id(1), user_id(1), client_id(7), Timestamp(START));
+    assert_eq!(access.err(), Some(OutageObstacle::PasswordChanged));
     replica.now += HOUR_MS - 1;
     assert!(!replica.stores_password(), "Active Directory still accepts the old password");
     replica.now += 1;

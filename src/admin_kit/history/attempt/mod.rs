@@ -21,7 +21,7 @@ use watchword_core::user::device::Device;
 use self::application::ApplicationFilter;
 pub use self::application::{ShownApplication, askers, find_logged_client, last_client_name};
 use self::archived::ArchiveSearch;
-use self::gateway::GatewayFilter;
+pub use self::gateway::GatewayFilter;
 use self::origin::OriginFilter;
 pub use self::test_label::TestLabel;
 use super::NodeHistory;
@@ -425,6 +425,7 @@ pub fn view(
         basis,
         advice: next_step.to_owned(),
         next_step: next_step.to_owned(),
+        emergency: attempt.is_emergency,
         node: attempt.node,
         node_name: attempt
             .node

@@ -299,6 +299,7 @@ pub(crate) mod tests {
             has_reply: false,
             is_of_session: false,
             has_local_password: false,
+            is_emergency: false,
             gateway: None,
             alone: None,
             delay_ms: 0,

@@ -93,6 +93,10 @@ pub fn run(command: GatewayCommand) -> Done {
             node.call(BlockGateway { application: application.clone(), address: address.clone() })?;
             print_line(&format!("gateway {address} of {application} blocked"))?;
             print_note(GATEWAY_BLOCK_ADVICE);
+            print_note(&format!(
+                "to replace a shared secret, run: watchword application secret {} --revoke-now",
+                quoted(&application)
+            ));
             Ok(())
         }
         GatewayCommand::Unblock(GatewayArgs { application, address, node }) => {

@@ -48,7 +48,7 @@ pub fn report(diagnosis: &DiagnosisView) -> String {
     if paragraphs.is_empty() {
         paragraphs.push(line(&diagnosis.summary));
     }
-    paragraphs.push(line(&diagnosis.totals()));
+    paragraphs.extend(diagnosis.totals());
     let sign_ins = diagnosis.user.as_ref().map(|user| attempts::listing(&user.sign_ins));
     let tables = [
         gateways(diagnosis),

@@ -132,7 +132,7 @@ pub fn risks(state: &State, only: Option<ClientId>) -> Vec<GatewayRisk> {
 }
 
 /// What a sentence calls the node.
-pub(super) fn node_label(state: &State, id: NodeId) -> String {
+pub fn node_label(state: &State, id: NodeId) -> String {
     let name = state.nodes().get(id).and_then(|node| node.name.as_deref());
     name.map_or_else(|| format!("node {id}"), str::to_owned)
 }
@@ -196,7 +196,7 @@ fn view(
         address: gateway.address.to_string(),
         name: name_of(state, gateway),
         secret: secret_of(state, gateway, now),
-        is_blocked: state.gateways().blocks.has(gateway),
+        is_blocked: state.blocks_address(gateway.address),
         via: via.iter().map(IpAddr::to_string).collect(),
         reaches: reaches.filter(|&node| !state.nodes().is_removed(node)).collect(),
         is_shared: state.has_several_devices(gateway.client, gateway.address),

@@ -90,6 +90,9 @@ pub(super) fn action(cx: &ConsoleRequest, remedy: &Remedy) -> Option<Action> {
             link("Save recovery key", "backups/recovery-key", api::ShowRecoveryKey::NEEDS)
         }
         Remedy::ReviewDisconnects => Destination::disconnects().link(cx),
+        Remedy::ReviewOutagePlan { directory: name } => {
+            directory::outage::destination(name).link(cx)
+        }
         Remedy::Other => None,
     }
 }

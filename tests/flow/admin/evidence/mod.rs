@@ -4,7 +4,7 @@ mod mfa_notice;
 mod report;
 mod restore;
 mod retention;
-mod review;
+pub(super) mod review;
 mod review_secret;
 mod review_source;
 

@@ -19,7 +19,7 @@ pub(super) async fn review(at: &Scene) -> ReviewView {
 }
 
 /// Reverts all of Mallory's changes that are in effect, and checks that none is left.
-pub(super) async fn revert_all(at: &Scene) {
+pub(in crate::admin) async fn revert_all(at: &Scene) {
     let in_effect = async || -> Vec<u64> {
         let changes = review(at).await.changes.into_iter();
         changes.filter(|it| it.status == ChangeStatus::InEffect).map(|it| it.entry.number).collect()

@@ -1,6 +1,7 @@
 //! An LDAP directory with several servers. It knows every name, with the password that [`password`] gives.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -17,6 +18,7 @@ use crate::harness::scene::Scene;
 use crate::harness::text;
 
 const READER: &str = "cn=reader";
+const AND: u8 = 0xa0;
 const EQUALITY: u8 = 0xa3;
 const SUCCESS: u8 = 0;
 const INVALID_CREDENTIALS: u8 = 49;
@@ -36,6 +38,10 @@ pub(crate) enum LdapMood {
     RejectsAccount,
     /// The next user's bind arrives, and then the way between the servers and its node is lost.
     LosesNextBind,
+    /// The next user's bind arrives, and its server closes the connection without an answer.
+    ClosesAtNextBind,
+    /// They close each connection, so no node waits for a timeout.
+    Down,
 }
 
 /// The directory, with what it has received.
@@ -47,6 +53,12 @@ struct Servers {
     mood: Cell<LdapMood>,
     /// The number of the node, and the password, of each user's bind.
     binds: RefCell<Vec<(usize, String)>>,
+    /// The passwords that differ from the usual ones, by username.
+    passwords: RefCell<BTreeMap<String, String>>,
+    /// Whether only the users in `passwords` exist.
+    knows_only_listed: Cell<bool>,
+    /// The usernames and passwords that were accepted.
+    accepted: RefCell<Vec<(String, String)>>,
     /// The hosts of the nodes.
     nodes: Vec<String>,
     /// The nodes to which a server shows a handshake that they do not trust.
@@ -77,6 +89,9 @@ impl Scene {
             hosts: hosts.clone(),
             mood: Cell::default(),
             binds: RefCell::default(),
+            passwords: RefCell::default(),
+            knows_only_listed: Cell::default(),
+            accepted: RefCell::default(),
             nodes: self.world.hosts.iter().map(|host| host.name.clone()).collect(),
             intercepted: RefCell::default(),
         }));
@@ -94,6 +109,20 @@ impl Scene {
 impl LdapDirectory {
     pub(crate) fn set_mood(&self, mood: LdapMood) {
         self.0.mood.set(mood);
+    }
+
+    pub(crate) fn set_password(&self, name: &str, password: &str) {
+        self.0.passwords.borrow_mut().insert(name.to_owned(), password.to_owned());
+    }
+
+    /// From now on, searches find only the users of [`set_password`](Self::set_password).
+    pub(crate) fn know_only_listed(&self) {
+        self.0.knows_only_listed.set(true);
+    }
+
+    /// The usernames and passwords that were accepted since the last call.
+    pub(crate) fn take_accepted(&self) -> Vec<(String, String)> {
+        self.0.accepted.take()
     }
 
     /// Lets no packet pass between the servers and this node, without any error.
@@ -121,6 +150,9 @@ impl LdapDirectory {
         let listener = TcpListener::bind(("0.0.0.0", 636)).await?;
         loop {
             let (stream, from) = listener.accept().await?;
+            if self.0.mood.get() == LdapMood::Down {
+                continue;
+            }
             let mut nodes = self.0.nodes.iter();
             let node = nodes.position(|host| turmoil::lookup(host.as_str()) == from.ip());
             let node = node.expect("only nodes connect");
@@ -142,10 +174,16 @@ impl LdapDirectory {
         node: usize,
     ) -> anyhow::Result<()> {
         let mut bytes = Vec::new();
-        while stream.read_buf(&mut bytes).await? > 0 {
+        while stream.read_buf(&mut bytes).await? > 0 && self.0.mood.get() != LdapMood::Down {
             while let Some(length) = message::length(&bytes)? {
                 let request: Vec<u8> = bytes.drain(..length).collect();
+                let binds = self.0.binds.borrow().len();
                 let response = self.respond(&request, node).expect("a bind or a search");
+                let is_bind = self.0.binds.borrow().len() > binds;
+                if is_bind && self.0.mood.get() == LdapMood::ClosesAtNextBind {
+                    self.set_mood(LdapMood::Well);
+                    return Ok(());
+                }
                 if let LdapMood::Slow(delay) = self.0.mood.get() {
                     tokio::time::sleep(delay).await;
                 }
@@ -174,12 +212,22 @@ impl LdapDirectory {
             search.any()?;
         }
         let done = |code| wrap(tag::SEARCH_DONE, &result(code, ""));
+        // A synced user is found by the entry's ID, which must have a password of its own.
+        let is_by_id = search.peek()? == AND;
+        if is_by_id {
+            search = search.inside(AND)?;
+        }
         let Some(mut filter) = search.inside(EQUALITY) else { return Some(done(SUCCESS)) };
         if self.0.mood.get() == LdapMood::Busy {
             return Some(done(BUSY));
         }
         filter.any()?;
-        let dn = format!("uid={},dc=example", filter.text(tag::OCTET_STRING)?);
+        let name = filter.text(tag::OCTET_STRING)?;
+        let must_be_listed = is_by_id || self.0.knows_only_listed.get();
+        if must_be_listed && !self.0.passwords.borrow().contains_key(name) {
+            return Some(done(SUCCESS));
+        }
+        let dn = format!("uid={name},dc=example");
         let entry = [element(tag::OCTET_STRING, dn.as_bytes()), element(tag::SEQUENCE, b"")];
         Some([wrap(tag::SEARCH_ENTRY, &entry.concat()), done(SUCCESS)].concat())
     }
@@ -197,9 +245,16 @@ impl LdapDirectory {
         }
         match dn.trim_start_matches("uid=").trim_end_matches(",dc=example") {
             "disabled" => result(UNWILLING_TO_PERFORM, "Account inactivated"),
-            name if sent == password(name) => result(SUCCESS, ""),
+            name if sent == self.password_of(name) => {
+                self.0.accepted.borrow_mut().push((name.to_owned(), sent.to_owned()));
+                result(SUCCESS, "")
+            }
             _ => result(INVALID_CREDENTIALS, ""),
         }
+    }
+
+    fn password_of(&self, name: &str) -> String {
+        self.0.passwords.borrow().get(name).cloned().unwrap_or_else(|| password(name))
     }
 }
 

@@ -2,13 +2,30 @@
 
 use watchword_core::State;
 use watchword_core::command::{
-    BlockUser, DeleteUser, EndSessions, ForgetPasswords, RemoveClient, RemoveGroup,
+    BlockUser, DeleteUser, EditDirectory, EndSessions, ForgetPasswords, RemoveClient, RemoveGroup,
     RemoveOutagePlan, Reseal, RestoreUser,
 };
 use watchword_core::data_key::Secret;
+use watchword_core::directory::{Bind, DirectoryKind, Ldap};
 use watchword_core::login::attempt::Reason;
+use watchword_core::user::name::UserName;
 
 use super::*;
+
+fn rename(name: &str) -> Command {
+    edit(UserChange { name: UserName::canonical(name).ok(), ..UserChange::default() })
+}
+
+/// Edits the directory. Its timeout changes, too.
+fn search_below(base: &str) -> Command {
+    let mut put = put_directory(1, "ad");
+    if let DirectoryKind::Ldap(Ldap { bind: Bind::Search(search), timeout_ms, .. }) = &mut put.kind
+    {
+        search.base = base.into();
+        *timeout_ms += 1;
+    }
+    EditDirectory(put).into()
+}
 
 /// Acts that delete Alice's stored password, each followed by what undoes the act itself.
 pub(super) fn revocations(replica: &Replica) -> Vec<Vec<Command>> {
@@ -31,7 +48,8 @@ pub(super) fn revocations(replica: &Replica) -> Vec<Vec<Command>> {
         ]),
         vec![ForgetPasswords { users: vec![ALICE] }.into()],
         denied(Reason::DirectoryDisabled),
-        denied(Reason::DirectoryLocked),
+        signed(vec![rename("alicia"), rename("alice")]),
+        signed(vec![search_below("ou=few,dc=example,dc=org"), search_below("dc=example,dc=org")]),
         denied(Reason::DirectoryExpired),
         denied(Reason::PasswordExpired),
         signed(vec![RemoveOutagePlan { directory: AD }.into(), set(current)]),
@@ -57,9 +75,11 @@ fn each_revocation_deletes_the_hash_and_stops_a_late_one() {
 }
 
 #[test]
-fn wrong_guess_deletes_nothing_and_an_older_hash_replaces_no_newer_one() {
+fn guesses_and_repairs_delete_nothing_and_an_older_hash_replaces_no_newer_one() {
     let mut replica = in_emergency();
     replica.decide(replica.outage_claim(VPN, Finding::Failed(Reason::PasswordWrong)));
+    replica.decide(replica.outage_claim(VPN, Finding::Failed(Reason::DirectoryLocked)));
+    replica.change(&root(), search_below("dc=example,dc=org"));
     let generation = replica.state.stored_password_generation();
     let earlier = replica.stored_proof();
     assert!(replica.accepts_stored());

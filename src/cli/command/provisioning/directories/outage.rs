@@ -194,10 +194,12 @@ fn set(args: SetArgs) -> Done {
         print_note(loss);
     }
     match view.active_emergency() {
-        Some(emergency) if before.plan.is_some_and(|plan| plan.hours < hours) => print_note(&format!(
-            "the active emergency still ends at {}; for more time, end it and start another",
-            emergency.until
-        )),
+        Some(emergency) if before.plan.is_some_and(|plan| plan.hours < hours) => {
+            print_note(&format!(
+                "the active emergency still ends at {}; for more time, end it and start another",
+                emergency.until
+            ))
+        }
         None if format.format == Format::Table => print_note(&format!(
             "a user is ready after the next sign-in with the directory password; to check, run: \
              watchword directory outage users {}",

@@ -22,7 +22,7 @@ mod requests;
 pub(super) mod risk;
 pub(super) mod rules;
 mod soap;
-mod test_login;
+pub(super) mod test_login;
 mod web;
 
 use axum::extract::Path;

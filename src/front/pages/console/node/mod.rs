@@ -66,7 +66,7 @@ pub(super) fn tolerance(status: &StatusView) -> String {
 }
 
 /// The nodes as the asked one sees them. It answers also while there is no leader.
-async fn members(cx: &ConsoleRequest) -> Result<Vec<MemberView>, PageError> {
+pub(super) async fn members(cx: &ConsoleRequest) -> Result<Vec<MemberView>, PageError> {
     cx.call(ListMembers { query: MemberQuery { known: true } }).await
 }
 
@@ -76,7 +76,7 @@ fn find(members: &[MemberView], id: u64) -> Result<&MemberView, PageError> {
 }
 
 /// What a node says about itself. A witness is asked on its own host only.
-async fn status_of(cx: &ConsoleRequest, member: &MemberView) -> Option<StatusView> {
+pub(super) async fn status_of(cx: &ConsoleRequest, member: &MemberView) -> Option<StatusView> {
     if member.is_witness || member.state == MemberState::Down {
         return None;
     }

@@ -51,7 +51,7 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     let view = view
         .with_all(all_clear)
         .with_all(diagnosis.causes.iter().map(|one| cause(&cx, one)))
-        .with(Text::quiet(diagnosis.totals()));
+        .with_all(diagnosis.totals().map(Text::quiet));
     cx.show(view.with(CardColumns {
         wide: wide.into_iter().flatten().collect(),
         narrow: narrow.into_iter().flatten().collect(),
