@@ -5,13 +5,11 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 use watchword_admin_kit::Caller;
 use watchword_admin_kit::caller::peer::NodeTask;
 use watchword_api::{AlertCode, StatusView};
 use watchword_auth::{Condition, DirectoryHealth, TrafficReport};
 use watchword_base::{clock, compiled_here};
-use watchword_cluster::off_thread;
 use watchword_core::client::{CONSOLE, PORTAL, Source};
 use watchword_core::id::{DirectoryId, ProviderId};
 use watchword_core::node::NodeId;
@@ -46,16 +44,9 @@ pub(super) struct Delivery {
 }
 
 impl NodeRecord {
-    /// The record of this node for another. It is JSON within a string, because a reply passes through
-    /// a tree of values, and a million numbers would take long there.
+    /// The record of this node.
     #[compiled_here]
-    pub(crate) async fn encoded(caller: &Caller) -> serde_json::Result<Value> {
-        let record = Self::own(caller).await;
-        let encoding = off_thread(move || serde_json::to_string(&record));
-        encoding.await.map_err(serde_json::Error::io)?.map(Value::String)
-    }
-
-    async fn own(caller: &Caller) -> Self {
+    pub(crate) async fn own(caller: &Caller) -> Self {
         let state = caller.cluster.state();
         let directories = probe_directories(caller, &state).await;
         let deliveries = &caller.reach.deliveries;
@@ -74,8 +65,7 @@ impl NodeRecord {
         if node == caller.node() {
             return Some(Self::own(caller).await);
         }
-        let json: String = caller.query_if_up(node, NodeTask::Diagnosis, RECORD_TIMEOUT).await?;
-        off_thread(move || serde_json::from_str(&json).ok()).await.ok()?
+        caller.query_packed(node, NodeTask::Diagnosis, RECORD_TIMEOUT).await
     }
 }
 

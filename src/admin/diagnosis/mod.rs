@@ -59,7 +59,7 @@ fn diagnosis(facts: &Facts<'_>, subject: Option<&Subject>) -> DiagnosisView {
         minutes: facts.period.minutes,
         since_ms: facts.period.since.0,
         user: subject.map(|subject| subject.view(facts)),
-        total: traffic.total,
+        total: facts.reader.sees_everybody.then_some(traffic.total),
         gateways: traffic.gateways,
         other_gateways: traffic.other_gateways,
         nodes: traffic.nodes,

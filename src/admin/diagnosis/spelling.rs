@@ -22,6 +22,27 @@ pub(super) fn near_misses(state: &State, typed: &str) -> BTreeSet<String> {
     found.iter().map(ToString::to_string).collect()
 }
 
+/// The ways to mistype one username.
+pub(super) struct Typos<'a> {
+    name: &'a str,
+    variants: BTreeSet<String>,
+}
+
+impl<'a> Typos<'a> {
+    pub(super) fn of(name: &'a str) -> Self {
+        Self { name, variants: one_typo_away(name).into_iter().collect() }
+    }
+
+    /// Whether `typed` has one typo, or a domain before a slash in place of a backslash.
+    pub(super) fn contains(&self, typed: &str) -> bool {
+        FullName::canonical(typed).is_ok_and(|typed| {
+            let bare = typed.bare().as_str();
+            self.variants.contains(bare)
+                || bare.rsplit_once('/').is_some_and(|(_, name)| name == self.name)
+        })
+    }
+}
+
 /// Each text with one character removed, replaced or inserted, or with two neighbours swapped.
 fn one_typo_away(name: &str) -> Vec<String> {
     let mut variants = Vec::new();

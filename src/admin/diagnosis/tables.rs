@@ -221,7 +221,7 @@ pub(super) fn drop_label(cause: &str) -> String {
         "goes_round" => "RADIUS proxy loop",
         "too_fast" => "Rate limit exceeded",
         "overload" => "Node overloaded",
-        "undecided" => "No decision in time",
+        "undecided" => "Not decided (outage, or no response from the user)",
         "reply_too_long" => "Reply too long",
         "drill" => "Failover drill",
         "unlisted" => "Too many senders to list",

@@ -2,12 +2,12 @@
 
 use watchword_api::{
     AlertCode, AlertView, CauseCode, DependencyKind, DependencyView, HealthLevel, Permission,
-    Remedy,
+    Remedy, quoted,
 };
 use watchword_auth::{Condition, DirectoryHealth};
 use watchword_base::clock::rfc3339;
 use watchword_base::output::escaped;
-use watchword_core::id::DirectoryId;
+use watchword_core::id::{DirectoryId, UserId};
 use watchword_core::node::NodeId;
 
 use crate::diagnosis::cause::{Cause, Effect, counted};
@@ -39,6 +39,24 @@ pub(super) fn dependencies(facts: &Facts<'_>) -> Vec<DependencyView> {
     all
 }
 
+/// Whether the outage plan of `directory` lets `user` in anywhere. `None`: there is no plan.
+pub(super) fn plan_coverage(
+    facts: &Facts<'_>,
+    directory: DirectoryId,
+    user: UserId,
+) -> Option<String> {
+    let state = facts.state;
+    let name = state.own_name(user);
+    let mut obstacle = None;
+    for client in state.outage_plan(directory)?.clients.iter() {
+        match state.outage_access(directory, user, *client, facts.period.now) {
+            Ok(_) => return Some(format!("The outage plan covers {name}")),
+            Err(found) => obstacle = obstacle.or(Some(found)),
+        }
+    }
+    Some(format!("The outage plan does not cover {name}: {}", obstacle?))
+}
+
 fn surveys<'a>(facts: &'a Facts<'a>) -> Vec<Survey<'a>> {
     let mut surveys = Vec::new();
     for id in directories_in_use(facts.state) {
@@ -55,7 +73,12 @@ fn surveys<'a>(facts: &'a Facts<'a>) -> Vec<Survey<'a>> {
 
 impl Survey<'_> {
     fn causes(&self) -> Vec<Cause> {
-        let mut causes: Vec<_> = self.outage().or_else(|| self.refusal()).into_iter().collect();
+        let mut causes: Vec<_> = self
+            .outage()
+            .or_else(|| self.refusal())
+            .into_iter()
+            .map(|it| self.with_plan(it))
+            .collect();
         if let Some(emergency) = self.emergency() {
             match causes.first_mut() {
                 Some(cause) => cause.add_detail(&emergency),
@@ -64,6 +87,23 @@ impl Survey<'_> {
         }
         causes.extend(self.partial_outage());
         causes
+    }
+
+    /// Points to a plan that could help, but is not active. Only this cause can start one.
+    fn with_plan(&self, cause: Cause) -> Cause {
+        if cause.code() != CauseCode::DirectoryUnreachable
+            || self.facts.state.outage_plan(self.id).is_none()
+            || self.emergency().is_some()
+        {
+            return cause;
+        }
+        cause
+            .with_detail(&format!(
+                "The directory has an outage plan, which is not active. To start it, run \
+                 `watchword directory outage start {}`",
+                quoted(self.name)
+            ))
+            .with_remedy(Remedy::ReviewOutagePlan { directory: self.name.to_owned() })
     }
 
     /// The nodes that cannot use it.

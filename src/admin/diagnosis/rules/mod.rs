@@ -2,6 +2,7 @@
 //!
 //! A consequence is no second cause: where one fault explains another, only the first is named.
 
+mod account;
 mod directory;
 mod gateway;
 mod node;

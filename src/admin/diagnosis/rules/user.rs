@@ -3,17 +3,19 @@
 use std::collections::BTreeSet;
 
 use watchword_admin_kit::history::attempt;
-use watchword_admin_kit::history::refusal_advice::advice_at;
-use watchword_api::{self as api, CauseCode, Medium, Permission, ReasonCode, SignInStage};
-use watchword_auth::DroppedCaller;
+use watchword_api::{CauseCode, Medium, ReasonCode, SignInStage};
+use watchword_auth::{DroppedCaller, Misconfiguration};
 use watchword_base::clock::rfc3339;
+use watchword_core::gateway::GatewayFaultCause;
 use watchword_core::id::UserId;
-use watchword_core::login::attempt::Reason;
-use watchword_core::user::User;
+use watchword_core::time::Timestamp;
+use watchword_domain_applications::gateway::fault_alert::next_step;
 
+use super::account::{closed_account, resync_advice, unknown_user};
+use super::directory::plan_coverage;
 use crate::diagnosis::cause::{Cause, Effect, counted};
 use crate::diagnosis::facts::{Facts, SignIn};
-use crate::diagnosis::spelling::near_misses;
+use crate::diagnosis::spelling::Typos;
 use crate::diagnosis::subject::Subject;
 use crate::diagnosis::tables::drop_label;
 
@@ -35,10 +37,12 @@ pub(super) fn explain(facts: &Facts<'_>, subject: &Subject, general: Vec<Cause>)
     let latest = sign_ins.first();
     let mut inquiry =
         Inquiry { facts, subject, general, explaining: BTreeSet::new(), own: Vec::new() };
-    if !inquiry.check_account(latest) {
+    let is_closed = inquiry.check_account(latest);
+    let is_in_outage = inquiry.check_drops(&drops, latest);
+    let last_request = drops.iter().map(|it| it.last).chain(latest.map(SignIn::time)).max();
+    if !is_closed && !inquiry.check_typos(last_request) && !is_in_outage {
         inquiry.check_sign_ins(&sign_ins);
     }
-    inquiry.check_drops(&drops, latest);
     if sign_ins.is_empty() && drops.is_empty() {
         inquiry.check_silence();
     }
@@ -61,6 +65,11 @@ impl Inquiry<'_> {
         let mut all = self.general.iter_mut().enumerate();
         let Some((place, cause)) = all.find(|(_, cause)| explains(cause)) else { return false };
         if self.explaining.insert(place) {
+            if let (Effect::Directory(directory), Some(user)) = (&cause.effect, self.subject.user())
+                && let Some(coverage) = plan_coverage(self.facts, *directory, user)
+            {
+                cause.add_user_detail(&coverage);
+            }
             cause.add_user_detail(detail);
         }
         true
@@ -111,12 +120,19 @@ impl Inquiry<'_> {
         if alike > 1 {
             cause.add_detail(&format!("The last {alike} sign-ins failed for this reason"));
         }
-        self.own.push(cause.with_detail(&view.next_step));
+        cause.add_detail(&view.next_step);
+        if matches!(latest.code(), ReasonCode::WrongPasscode | ReasonCode::TokenOutOfSync)
+            && let Some(user) = latest.attempt.user
+        {
+            cause.add_detail(&resync_advice(facts, user).unwrap_or_default());
+        }
+        self.own.push(cause);
     }
 
     /// A gateway sends a dropped request again. So drops before the latest sign-in are over, unless
-    /// their gateway still fails.
-    fn check_drops(&mut self, drops: &[&DroppedCaller], latest: Option<&SignIn<'_>>) {
+    /// their gateway still fails. True if a general cause has struck since that sign-in.
+    fn check_drops(&mut self, drops: &[&DroppedCaller], latest: Option<&SignIn<'_>>) -> bool {
+        let mut has_struck = false;
         let name = &self.subject.name;
         let mut unexplained = Vec::new();
         for drop in drops {
@@ -128,21 +144,52 @@ impl Inquiry<'_> {
                 drop.cause == "undecided"
                     && matches!(cause.effect, Effect::Cluster | Effect::Directory(_))
             };
-            if !self.blame(|cause| cause.effect.drops_from(drop.address), &detail)
-                && !is_over
-                && !self.blame(is_outage, &detail)
-            {
+            let is_of_gateway = self.blame(|cause| cause.effect.drops_from(drop.address), &detail);
+            if is_over {
+                continue;
+            }
+            if is_of_gateway || self.blame(is_outage, &detail) {
+                has_struck = true;
+            } else {
                 unexplained.push(*drop);
             }
         }
-        let Some(last) = unexplained.into_iter().max_by_key(|it| it.last) else { return };
+        let Some(last) = unexplained.into_iter().max_by_key(|it| it.last) else {
+            return has_struck;
+        };
         let text = format!(
             "A request for {name} from {} was dropped at {}: {}",
             last.address,
             rfc3339(last.last),
             drop_label(&last.cause)
         );
-        self.own.push(Cause::new(CauseCode::UserRequestsDropped, name, &text));
+        let cause = Cause::new(CauseCode::UserRequestsDropped, name, &text);
+        self.own.push(cause.with_detail(drop_advice(self.facts, last)));
+        has_struck
+    }
+
+    /// Whether an unknown name that resembles the user's was entered after `last_request`.
+    fn check_typos(&mut self, last_request: Option<Timestamp>) -> bool {
+        let Some(user) = self.subject.user().and_then(|id| self.facts.state.user(id)) else {
+            return false;
+        };
+        let typos = Typos::of(user.name.as_str());
+        let newest_first = self.facts.sign_ins.iter().rev();
+        let mut later = newest_first.take_while(|it| Some(it.time()) > last_request);
+        let Some(typo) = later.find(|it| {
+            it.attempt.user.is_none() && !it.is_allowed() && typos.contains(&it.attempt.username)
+        }) else {
+            return false;
+        };
+        let name = &self.subject.name;
+        let text = format!(
+            "A sign-in failed at {} with the unknown username \"{}\", which resembles {name}",
+            rfc3339(typo.time()),
+            typo.attempt.username
+        );
+        let cause = Cause::new(CauseCode::UserUnknown, name, &text);
+        self.own.push(cause.with_detail("Ask the user to check the username"));
+        true
     }
 
     /// Nothing has arrived. That is no cause of its own where another would hide the requests.
@@ -173,6 +220,16 @@ fn open_failure<'s, 'a>(sign_ins: &'s [SignIn<'a>]) -> Option<&'s SignIn<'a>> {
     latest_of_each.find(|it| {
         matches!(code_of(it.code()), Some(CauseCode::UserNotAllowed | CauseCode::UserNoMethod))
     })
+}
+
+fn drop_advice(facts: &Facts<'_>, drop: &DroppedCaller) -> &'static str {
+    let mut runs = facts.traffic.drops.get(&drop.address).into_iter().flatten();
+    match runs.find(|run| run.cause == drop.cause).and_then(|run| run.misconfiguration) {
+        Some(Misconfiguration::WrongSecret) => next_step(GatewayFaultCause::WrongSecret),
+        Some(Misconfiguration::Unsigned) => next_step(GatewayFaultCause::Unsigned),
+        Some(Misconfiguration::Unmatched) => next_step(GatewayFaultCause::Unmatched),
+        None => "",
+    }
 }
 
 fn affects(cause: &Cause, user: UserId) -> bool {
@@ -214,65 +271,4 @@ fn code_of(reason: ReasonCode) -> Option<CauseCode> {
         TokenOutOfSync => CauseCode::UserTokenDrift,
         _ => CauseCode::UserDenied,
     })
-}
-
-fn unknown_user(facts: &Facts<'_>, name: &str) -> Cause {
-    let text = match facts.state.find_user(name) {
-        Err(error) => format!("Username \"{name}\" matches no single user: {error}"),
-        Ok(_) => format!("No user has the username \"{name}\""),
-    };
-    let mut cause = Cause::new(CauseCode::UserUnknown, name, &text);
-    let mut similar = near_misses(facts.state, name);
-    similar.retain(|name| {
-        facts.permits_for(Permission::SeeUsers, facts.state.named(name).map(|it| it.0))
-    });
-    if !similar.is_empty() {
-        cause.add_detail(&format!("Did you mean {}?", api::listed(similar, "or")));
-    }
-    cause.with_detail(advice_at(None, Reason::UserUnknown))
-}
-
-fn closed_account(facts: &Facts<'_>, name: &str, id: UserId, user: &User) -> Option<Cause> {
-    let now = facts.period.now;
-    let cause = |code: CauseCode, state: &str, reason: Reason| {
-        Cause::new(code, name, &format!("User {name} {state}")).with_detail(advice_at(None, reason))
-    };
-    let mut changes = facts.changes.listed.iter().filter(|it| it.event.user == Some(id));
-    if user.is_leaver() {
-        let text = format!("User {name} was disabled by a sync");
-        let cause = Cause::new(CauseCode::UserDisabled, name, &text);
-        let change = changes.find(|it| it.event.action == "user.leave");
-        let advice = "Check that the user is enabled in the directory, and within the sync's scope";
-        return Some(cause.with_change(facts, "The user was disabled", change).with_detail(advice));
-    }
-    if !user.enabled {
-        let change = changes.find(|it| it.value("enabled").is_some());
-        let cause = cause(CauseCode::UserDisabled, "is disabled", Reason::UserDisabled);
-        return Some(cause.with_change(facts, "The user was disabled", change));
-    }
-    if let Some(block) = user.block_at(now) {
-        let state = format!("has been blocked since {}", rfc3339(block.since));
-        let change = changes.find(|it| it.event.action == "user.block");
-        let cause = cause(CauseCode::UserBlocked, &state, Reason::UserBlocked);
-        return Some(cause.with_change(facts, "The user was blocked", change));
-    }
-    if let Some(end) = user.end_date().filter(|end| *end <= now) {
-        let state = format!("expired at {}", rfc3339(end));
-        return Some(cause(CauseCode::UserExpired, &state, Reason::AccountEnded));
-    }
-    if facts.state.is_inactive((id, user), now) {
-        return Some(cause(
-            CauseCode::UserDisabled,
-            "is disabled for inactivity",
-            Reason::Inactive,
-        ));
-    }
-    let passwords = &user.password_lockout;
-    let closed = passwords.closed_until(now, facts.state.settings().password_limits());
-    let (until, reason) = match passwords.locked_until(now).or(closed) {
-        Some(until) => (until, Reason::PasswordLocked),
-        None => (user.passcode_lockout.locked_until(now)?, Reason::PasscodeLocked),
-    };
-    let state = format!("is locked out until {}", rfc3339(until));
-    Some(cause(CauseCode::UserLockedOut, &state, reason))
 }

@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use watchword_api::{DependencyKind, HealthLevel};
+use watchword_core::command::{SetOutagePlan, StartEmergency};
+use watchword_core::outage::{OutagePlan, OutageStart};
 use watchword_core::user::device::Contact;
 use watchword_sim::peer::provider::CARRIER;
 
@@ -54,6 +56,40 @@ fn directory_is_named_by_its_condition_and_the_callers_failure_is_no_second_caus
         directory.set_mood(LdapMood::Well);
         assert_eq!(vpn.login("jo", &ldap_password("jo")).await, Accepted);
         assert_eq!(codes(&diagnose_user(&at, "jo").await), NOTHING);
+    });
+}
+
+#[test]
+fn outage_replaces_an_older_denial_and_says_whom_its_plan_covers() {
+    flow(async |at| {
+        let directory = at.ldap_directory(1).await;
+        let vpn = at.client_with("vpn", |policy| policy.first_factor = text("ad")).await;
+        at.groups(&["on-call"]).await;
+        at.user("jo").with_hotp().await;
+        let id = at.look(|state| state.directory_by_name("ad").expect("added").0);
+        let plan = at.look(|state| OutagePlan {
+            groups: [state.group_by_name("on-call").expect("added").0].into(),
+            clients: [state.client_by_name("vpn").expect("added").0].into(),
+            start: OutageStart::Manual,
+            hours: 1,
+            password_days: 14,
+        });
+        at.carry_out(SetOutagePlan { directory: id, plan }).await;
+        vpn.login("jo", "wrong").await;
+        assert_eq!(codes(&diagnose_user(&at, "jo").await), ["user_wrong_password"]);
+
+        directory.set_mood(LdapMood::Down);
+        at.wait(seconds(2)).await;
+        try_once(&vpn).await;
+        let view = diagnose_user(&at, "jo").await;
+        assert_eq!(codes(&view), ["directory_unreachable"]);
+        assert_tells(&view, "has an outage plan, which is not active");
+        assert_tells(&view, "The outage plan does not cover jo: ");
+
+        at.carry_out(StartEmergency { directory: id }).await;
+        let view = diagnose(&at).await;
+        assert_eq!(codes(&view), ["directory_unreachable"]);
+        assert_tells(&view, "is active until");
     });
 }
 

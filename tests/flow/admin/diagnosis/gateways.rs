@@ -56,7 +56,6 @@ fn wrong_secret_is_tied_to_its_change_and_explains_the_callers_failure() {
         all_try(&all[1]).await;
 
         let view = diagnose_user(&at, "user1").await;
-        println!("{}", super::story(&view));
         assert_eq!(codes(&view), ["gateway_wrong_secret"]);
         assert_eq!(view.causes[0].subject, all[1].address());
         assert_tells(&view, "This includes 1 request for user1.");
@@ -67,7 +66,7 @@ fn wrong_secret_is_tied_to_its_change_and_explains_the_callers_failure() {
         assert_eq!(linked.expect("the change").action, "client.edit");
         let rows = view.gateways.iter().map(|it| (it.health, it.counts.unanswered));
         assert_eq!(rows.collect::<Vec<_>>(), [(HealthLevel::Bad, 3), (HealthLevel::Good, 0)]);
-        assert_eq!(view.nodes[0].counts, Some(view.total));
+        assert_eq!(view.nodes[0].counts, view.total);
         assert!(!serde_json::to_string(&view).expect("JSON").contains('\u{202e}'));
 
         assert_eq!(all[1].knowing(NEW_SECRET).login("user1", PASSWORD).await, Accepted);

@@ -20,11 +20,11 @@ fn request(user: Option<&str>) -> api::Diagnose {
 }
 
 async fn diagnose(at: &Scene) -> DiagnosisView {
-    at.perform(request(None)).await.done()
+    at.perform_on_host(request(None)).await.done()
 }
 
 async fn diagnose_user(at: &Scene, name: &str) -> DiagnosisView {
-    at.perform(request(Some(name))).await.done()
+    at.perform_on_host(request(Some(name))).await.done()
 }
 
 fn codes(view: &DiagnosisView) -> Vec<&'static str> {

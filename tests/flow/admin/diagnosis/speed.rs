@@ -67,6 +67,18 @@ async fn drop_requests(at: &Scene, gateways: &[RadiusGateway]) {
     .await;
 }
 
+/// This thread's clock is simulated.
+fn real_time() -> Instant {
+    std::thread::spawn(Instant::now).join().expect("the time")
+}
+
+async fn timed_diagnosis(at: &Scene, load: &str) -> api::DiagnosisView {
+    let began = real_time();
+    let view = diagnose(at).await;
+    println!("{GATEWAYS} gateways, each used {load}: {:?}", real_time() - began);
+    view
+}
+
 /// One thread does the work of all three nodes here, so a real cluster is faster.
 #[test]
 #[ignore = "slow"]
@@ -74,18 +86,17 @@ fn ten_thousand_gateways() {
     flow_of_three(async |at| {
         staff(&at, 3).await;
         let all = switches(&at).await;
-        for _ in 0..MINUTES {
+        minute_of_traffic(&at, &all).await;
+        assert_eq!(timed_diagnosis(&at, "once at each node").await.causes.len(), 0);
+
+        for _ in 1..MINUTES {
             minute_of_traffic(&at, &all).await;
         }
         drop_requests(&at, &all[..FAILING]).await;
-
-        let began = Instant::now();
-        let view = diagnose(&at).await;
-        println!("{GATEWAYS} gateways, each busy at 3 nodes in each minute: {:?}", began.elapsed());
-
+        let view = timed_diagnosis(&at, "every minute at each node").await;
         assert!(view.silent_nodes.is_empty(), "{:?}", view.silent_nodes);
         assert_eq!(codes(&view), ["gateway_wrong_secret"]);
-        assert_eq!(view.total.unanswered, 3 * FAILING as u64);
+        assert_eq!(view.total.expect("a total").unanswered, 3 * FAILING as u64);
         let others = view.other_gateways.expect("more than are listed");
         assert_eq!(view.gateways.len() as u64 + others.count, u64::from(GATEWAYS));
         assert_eq!(view.gateways.len() as u64 + others.failing, FAILING as u64);

@@ -6,7 +6,9 @@ use super::{
     NOTHING, PASSWORD, application, assert_tells, codes, diagnose, diagnose_user, request,
     send_in_vain,
 };
-use crate::harness::{Accepted, Nas, Outcome as _, Rejected, Scene, flow, minutes, text, texts};
+use crate::harness::{
+    Accepted, Nas, Outcome as _, Rejected, Scene, days, flow, minutes, text, texts,
+};
 
 #[test]
 fn latest_sign_in_names_the_cause_and_typos_are_no_outage() {
@@ -24,6 +26,7 @@ fn latest_sign_in_names_the_cause_and_typos_are_no_outage() {
             assert_eq!(vpn.login("jo", &typed).await, Rejected);
             assert_eq!(codes(&diagnose_user(&at, "JO").await), [code]);
         }
+        assert_tells(&diagnose_user(&at, "jo").await, "watchword method resync ");
         assert_eq!(vpn.login("jo", &jo.both(0)).await, Accepted);
         let view = diagnose_user(&at, "jo").await;
         assert_eq!(codes(&view), NOTHING);
@@ -45,7 +48,10 @@ fn latest_sign_in_names_the_cause_and_typos_are_no_outage() {
             view.summary,
             "Nothing stands out in the last 15 minutes: 2 sign-ins allowed, 4 failed."
         );
-        assert_eq!((view.total.allowed, view.total.denied, view.total.unanswered), (2, 4, 0));
+        assert_eq!(
+            view.total,
+            Some(watchword_api::RequestCounts { allowed: 2, denied: 4, unanswered: 0 })
+        );
         assert_eq!(view.reasons.iter().map(|it| it.count).sum::<u64>(), 4);
 
         at.pass(minutes(17)).await;
@@ -77,8 +83,8 @@ fn closed_account_is_named_without_a_sign_in_and_no_longer_after_its_repair() {
         }
         assert_eq!(codes(&diagnose_user(&at, "eve").await), ["user_locked_out"]);
 
-        at.edit_user("max", |edit| edit.valid_until = text("2h")).await.done();
-        at.pass(minutes(121)).await;
+        at.edit_user("max", |edit| edit.valid_until = text("2027-01-16")).await.done();
+        at.pass(days(3)).await;
         assert_eq!(codes(&diagnose_user(&at, "max").await), ["user_expired"]);
     });
 }
@@ -102,6 +108,14 @@ fn unknown_name_gets_its_near_misses() {
         let view = diagnose_user(&at, "anna.berg").await;
         assert_eq!(codes(&view), ["user_unknown"]);
         assert_tells(&view, "entered as \"anna.berg@other.example\"");
+
+        for typed in ["ana.berg", "corp/anna.berg"] {
+            assert_eq!(vpn.login("anna.berg", PASSWORD).await, Accepted);
+            assert_eq!(vpn.login("somebody", PASSWORD).await, Rejected);
+            assert_eq!(codes(&diagnose_user(&at, "anna.berg").await), NOTHING);
+            assert_eq!(vpn.login(typed, PASSWORD).await, Rejected);
+            assert_tells(&diagnose_user(&at, "anna.berg").await, &format!("\"{typed}\", which"));
+        }
     });
 }
 
@@ -116,6 +130,8 @@ fn request_from_an_unknown_address_is_found_by_its_user_and_is_no_outage() {
         assert_eq!(codes(&view), ["user_requests_dropped"]);
         assert_tells(&view, stranger.address());
         assert_eq!(codes(&diagnose(&at).await), NOTHING);
+        send_in_vain(&vpn.knowing("another secret altogether"), "jo").await;
+        assert_tells(&diagnose_user(&at, "jo").await, "Enter the application's shared secret");
 
         assert_eq!(vpn.login("jo", PASSWORD).await, Accepted);
         assert_eq!(codes(&diagnose_user(&at, "jo").await), NOTHING);
@@ -150,7 +166,7 @@ fn help_desk_of_one_group_learns_nothing_about_other_users_or_changes() {
         assert!(view.causes[0].change.is_none() && view.changes.is_none());
         assert!(!super::story(&view).contains("was disabled at"));
         assert!(view.gateways.is_empty() && view.nodes.is_empty() && view.dependencies.is_empty());
-        assert_eq!(view.total.sum(), 0);
+        assert_eq!(view.total, None);
         assert_eq!(view.reasons.iter().map(|it| it.count).collect::<Vec<_>>(), [1]);
 
         let existing = at.perform_as(&desk, request(Some("ben"))).await.refused();

@@ -110,9 +110,10 @@ fn with_change(cause: Cause, facts: &Facts<'_>, finding: &Finding, application: 
     let mut others = facts.state.gateways().coverage.of_client(finding.gateway.client);
     match others.find(|it| *it != finding.gateway && secret_of(*it) == Some(SecretStatus::Current))
     {
-        Some(other) => {
-            cause.with_detail(&format!("Gateway {} already uses the new one", label(facts.state, other)))
-        }
+        Some(other) => cause.with_detail(&format!(
+            "Gateway {} already uses the new one",
+            label(facts.state, other)
+        )),
         None => cause,
     }
 }
