@@ -7,7 +7,7 @@ use watchword_api::{self as api, AlertCode, AlertView};
 use watchword_core::command::{
     AddDirectory, PutDirectory, SetOutagePlan, StartEmergency, StopEmergency,
 };
-use watchword_core::directory::{Bind, DirectoryKind, Ldap};
+use watchword_core::directory::{Bind, DirectoryKind, Ldap, Search};
 use watchword_core::id::DirectoryId;
 use watchword_core::login::attempt::Reason;
 use watchword_core::outage::{OutagePlan, OutageStart};
@@ -286,8 +286,9 @@ fn directory_that_is_asked_first_and_is_down_too_keeps_nobody_out() {
         let mut company = Company::new(&at, OutageStart::Automatic).await;
         let other = at.look(|state| state.directory(company.id).expect("added").kind.clone());
         let DirectoryKind::Ldap(ldap) = other else { panic!("another kind") };
-        let bind = Bind::Template("uid={user},dc=example".into());
-        let kind = DirectoryKind::Ldap(Ldap { bind, ..ldap });
+        let search =
+            Search { base: "dc=example".into(), filter: "(uid={user})".into(), account: None };
+        let kind = DirectoryKind::Ldap(Ldap { bind: Bind::Search(search), ..ldap });
         let put = PutDirectory { id: DirectoryId([9; 16]), name: "other".into(), kind };
         at.carry_out(AddDirectory(put)).await;
         at.edit_client("vpn", |policy| policy.first_factor = text("other,ad")).await.done();
