@@ -13,9 +13,8 @@ use crate::harness::{LdapMood, Nas, Outcome as _, minutes, texts};
 
 const LDAP_SERVER: &str = "controller1";
 
-/// A fault, with the number of its gateway or node. Administrators' commands come first, because
-/// they wait for all nodes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// A fault, with the number of its gateway or node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fault {
     PolicyChange,
     ApplicationRemoved,
@@ -120,6 +119,10 @@ impl Fault {
             Firewall(gateway) => vec![Part::Quorum, Part::Node(home_node(gateway))],
             NodeLosesDirectory(node) => vec![Part::Quorum, Part::Directory, Part::Node(node)],
         }
+    }
+
+    pub(super) fn is_of_nodes(self) -> bool {
+        self.breaks().contains(&Part::Redundancy)
     }
 
     /// Whether the node is switched off by it.

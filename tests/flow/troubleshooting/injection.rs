@@ -11,19 +11,21 @@ use watchword_cli::command::monitoring::diagnosis::report;
 
 use super::fault::Fault;
 use super::site::{Application, CALLER, NODES, Site};
-use super::traffic;
+use super::traffic::{self, Traffic};
 use crate::harness::{Outcome as _, Question, Scene, minutes, relaxed_flow_of_three, seeds, text};
 
 const SEEDS: &str = "WATCHWORD_DIAGNOSE_SEEDS";
 /// Of so many seeds in a row, one has each kind of fault, and the others have none.
 const CYCLE: u64 = 20;
+/// How long the nodes get to notice that one of them has failed.
+const NOTICING: Duration = Duration::from_secs(15);
 
 /// What happens in one run.
 #[derive(Clone, Debug)]
 struct Plan {
     seed: u64,
     faults: Vec<Fault>,
-    /// Whether the gateways have time to form habits, and to be missed. That costs three times as much.
+    /// Whether the gateways have time to form habits, and to be missed. That costs more.
     is_long: bool,
 }
 
@@ -37,16 +39,10 @@ impl Plan {
             others.retain(|other| first.can_accompany(*other));
             faults.extend(random.choice(others));
         }
-        faults.sort();
         let has_firewall = faults.iter().any(|fault| matches!(fault, Fault::Firewall(_)));
         // Habits must not lead to a false cause, in a healthy cluster or beside another fault.
         let is_sample = seed % CYCLE == CYCLE - 1 || seed.is_multiple_of(14);
         Self { seed, faults, is_long: has_firewall || is_sample }
-    }
-
-    /// How long the traffic runs before the faults, and after them.
-    fn times(&self) -> (Duration, Duration) {
-        if self.is_long { (minutes(4), minutes(3)) } else { (minutes(1) / 2, minutes(1)) }
     }
 
     /// Returns the codes that were named. `None`: the run has failed, and printed why.
@@ -61,25 +57,39 @@ impl Plan {
     }
 
     async fn play(&self, at: Scene) -> Vec<CauseCode> {
-        let (before, after) = self.times();
         let site = Site::set_up(at.clone()).await;
         at.pass(minutes(90)).await;
-        let results = traffic::start(&site, &mut Rng::with_seed(self.seed)).await;
-        at.wait(before).await;
+        let mut traffic = Traffic::new(&site, if self.is_long { 7 } else { 4 }, self.seed).await;
+        let further_minutes = if self.is_long { 2 } else { 0 };
+        for _ in 0..further_minutes {
+            assert_eq!(traffic.round().await, [""; 0], "{self:?}: the healthy cluster fails");
+            at.pass(minutes(1)).await;
+        }
+        assert_eq!(traffic.round().await, [""; 0], "{self:?}: the healthy cluster fails");
         for node in at.nodes() {
             let diagnosis = diagnose(&node, None).await;
             self.assert_names(&diagnosis, &[], &format!("node {} before", node.number()));
         }
-        assert!(results.allowed.get() >= 5, "{self:?}: too little traffic");
-        assert_eq!(results.failed.get(), 0, "{self:?}: the healthy cluster fails sign-ins");
+        // The nodes report new gateways every few seconds.
+        at.wait(Duration::from_secs(2)).await;
 
         // A change that harms nobody must not be blamed.
         let harmless = at.edit_client(Application::Vpn.name(), |it| it.timeout_ms = Some(90_000));
         harmless.await.done();
-        for fault in &self.faults {
+        for fault in self.faults.iter().filter(|fault| !fault.is_of_nodes()) {
             fault.inject(&site).await;
         }
-        at.wait(after).await;
+        for _ in 0..=further_minutes {
+            at.pass(minutes(1)).await;
+            traffic.round().await;
+        }
+        at.pass(minutes(1)).await;
+        // The clocks can jump only while all nodes are ready.
+        if let Some(fault) = self.faults.iter().find(|fault| fault.is_of_nodes()) {
+            fault.inject(&site).await;
+            at.wait(NOTICING).await;
+        }
+        traffic.round().await;
 
         let mut expected: Vec<_> = self.faults.iter().map(|fault| fault.cause(&site)).collect();
         expected.sort();

@@ -87,7 +87,12 @@ fn alert_about_a_failing_gateway_leads_to_the_page() {
         let mut tab = at.console("ann", "owner", &[]).await;
         let vpn = known_gateway(&at, "vpn-2").await;
         at.run(async |node| drop(tokio::spawn(node.admin.run(BackgroundTask::Alerts)))).await;
-        fail_for(&at, minutes(3), &vpn, &question("vpn-2", "jo")).await;
+        for user in ["kim", "lee", "max"] {
+            at.user(user).await;
+            fail_for(&at, PAUSE, &vpn, &question("vpn-2", user)).await;
+            at.pass(minutes(3)).await;
+        }
+        fail_for(&at, minutes(1) + PAUSE, &vpn, &question("vpn-2", "jo")).await;
         tab.open("/alerts").await;
         follow(&mut tab, "Diagnose").await;
         assert_eq!(tab.visit.path, PAGE);
@@ -104,7 +109,8 @@ fn help_desk_for_a_group_learns_nothing_about_other_users() {
         tab.open(&format!("{PAGE}?user=jo")).await;
         let text = tab.page.text();
         assert_eq!(tab.status, 200, "{text}");
-        for hidden in ["Incorrect password", "Sign-ins of jo", "Recent changes"] {
+        for hidden in ["Incorrect password", "Sign-ins of jo", "Recent changes", "RADIUS requests"]
+        {
             assert!(!text.contains(hidden), "{hidden}: {text}");
         }
     });
@@ -147,22 +153,22 @@ fn markup_in_the_name_of_a_gateway_or_user_stays_text() {
         for user in USERS {
             fail_for(&at, 3 * PAUSE, &vpn, &question(GATEWAY, user)).await;
         }
-        for user in USERS {
-            let parameters = serde_urlencoded::to_string([("user", user)]).expect("a query");
-            tab.open(&format!("{PAGE}?{parameters}")).await;
-            let main = tab.page.all("main").remove(0);
-            assert!(!main.0.contains("<script") && !main.0.contains("<img"), "{main:?}");
-            assert_says(&tab, "<script>a()</script>");
-            assert_says(&tab, "<img src=");
+        let user = USERS[0];
+        let parameters = serde_urlencoded::to_string([("user", user)]).expect("a query");
+        tab.open(&format!("{PAGE}?{parameters}")).await;
+        let main = tab.page.all("main").remove(0);
+        assert!(!main.0.contains("<script") && !main.0.contains("<img"), "{main:?}");
+        assert_says(&tab, "<script>a()</script>");
+        assert_says(&tab, user);
 
+        let diagnose = async |user| {
             let query = DiagnosisQuery { user: text(user), ..DiagnosisQuery::default() };
-            let shown = report(&at.perform(api::Diagnose { query }).await.done());
-            assert!(
-                shown.contains("<script>a()</script>") && shown.contains("<img src="),
-                "{shown}"
-            );
-            assert!(!shown.contains(['\x1b', '\r', '\u{202e}']), "{shown:?}");
-            assert!(shown.lines().all(|line| !line.trim().starts_with("FORGED")), "{shown}");
-        }
+            at.perform(api::Diagnose { query }).await
+        };
+        let shown = report(&diagnose(user).await.done());
+        assert!(shown.contains("<script>a()</script>") && shown.contains(user), "{shown}");
+        assert!(!shown.contains(['\x1b', '\r', '\u{202e}']), "{shown:?}");
+        assert!(shown.lines().all(|line| !line.trim().starts_with("FORGED")), "{shown}");
+        assert!(diagnose(USERS[1]).await.refused().contains("control or invisible character"));
     });
 }

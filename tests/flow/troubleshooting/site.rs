@@ -1,13 +1,15 @@
 //! A company with three nodes, a directory, an SMS provider, three applications and four gateways.
 
 use std::cell::{Cell, RefCell};
-use std::rc::Rc;
 
 use watchword_admin::BackgroundTask;
 use watchword_api::{self as api, ClientSpec};
+use watchword_core::id::ObjectId;
 use watchword_core::user::device::Contact;
 
-use crate::harness::{LdapDirectory, Nas, Outcome as _, ProviderLog, Scene, User, text, texts};
+use crate::harness::{
+    LdapDirectory, Nas, Outcome as _, ProviderLog, Scene, User, ldap_password, text, texts,
+};
 
 pub(super) const NODES: usize = 3;
 pub(super) const DIRECTORY: &str = "ad";
@@ -89,7 +91,7 @@ pub(super) fn home_node(gateway: usize) -> usize {
 }
 
 impl Site {
-    pub(super) async fn set_up(at: Scene) -> Rc<Self> {
+    pub(super) async fn set_up(at: Scene) -> Self {
         let directory = at.ldap_directory(1).await;
         let carrier = at.carrier().await;
         at.groups(&["staff", "board"]).await;
@@ -101,8 +103,10 @@ impl Site {
             let name = Application::Desktops.username(number);
             at.user(&name).await;
             at.add_phone(&name, &format!("+{}", phone_number(number)), Contact::Text).await;
-            at.company()
-                .put(number, &format!("{}@{DIRECTORY}", Application::Wifi.username(number)));
+            let name = Application::Wifi.username(number);
+            at.company().put(number, &format!("{name}@{DIRECTORY}"));
+            let entry = ObjectId(u128::from(number).to_be_bytes());
+            directory.set_password(&entry.to_uuid(), &ldap_password(&name));
         }
         let rules = Some(vec![api::RuleSpec::default()]);
         let fields = api::SourceEdit { preset: text("openldap"), rules, ..Default::default() };
@@ -129,7 +133,7 @@ impl Site {
         for node in site.at.nodes() {
             node.run(async |node| drop(tokio::spawn(node.admin.run(BackgroundTask::Alerts)))).await;
         }
-        Rc::new(site)
+        site
     }
 
     pub(super) async fn sync(&self) {

@@ -1,11 +1,10 @@
 //! Users who sign in and sometimes mistype, gateways that fail over, and a stranger.
 
-use std::cell::Cell;
-use std::rc::Rc;
+use std::ops::Range;
 use std::time::Duration;
 
 use fastrand::Rng;
-use tokio::task::spawn_local;
+use futures::future::join_all;
 use tokio::time::sleep;
 use watchword_radius::attribute::AttributeType;
 use watchword_sim::peer::provider::ProviderRequest;
@@ -14,18 +13,20 @@ use super::site::{Application, BUSY_GATEWAYS, Gateway, NODES, Site, USERS, phone
 use crate::harness::{Accepted, Answer, Asked, Nas, Question, ldap_password};
 
 /// How long a gateway waits before it asks the next node.
-const TIMEOUT: Duration = Duration::from_secs(5);
-/// The average time between two requests, in milliseconds.
-const BUSY_PAUSE_MS: u64 = 6_000;
-const QUIET_PAUSE_MS: u64 = 15_000;
-/// How long a user takes to read an SMS.
-const READING: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(3);
+/// The time between two sign-ins at one gateway, and that in which a user reads an SMS.
+const PAUSE: Duration = Duration::from_millis(400);
+/// The sign-ins of a round at a gateway that is not busy.
+const FEW: usize = 2;
 
-/// What became of the sign-ins without a typing error.
-#[derive(Default)]
-pub(super) struct Results {
-    pub(super) allowed: Cell<u32>,
-    pub(super) failed: Cell<u32>,
+/// The traffic comes in rounds, between which the clocks can jump: idle nodes are expensive.
+pub(super) struct Traffic<'a> {
+    site: &'a Site,
+    stranger: Nas,
+    random: Rng,
+    /// The sign-ins of a round at each busy gateway.
+    size: usize,
+    rounds: usize,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -35,43 +36,59 @@ enum Typo {
     Passcode,
 }
 
-/// Starts traffic that lasts until the test ends.
-pub(super) async fn start(site: &Rc<Site>, random: &mut Rng) -> Rc<Results> {
-    let results = Rc::new(Results::default());
-    for gateway in 0..site.gateways.len() {
-        spawn_local(use_gateway(site.clone(), gateway, results.clone(), random.fork()));
+impl<'a> Traffic<'a> {
+    pub(super) async fn new(site: &'a Site, size: usize, seed: u64) -> Self {
+        let stranger = Nas::start(&site.at, "stranger").await;
+        Self { site, stranger, random: Rng::with_seed(seed), size, rounds: 0 }
     }
-    spawn_local(probe(Nas::start(&site.at, "stranger").await, random.fork()));
-    results
-}
 
-async fn pause(average_ms: u64, random: &mut Rng) {
-    sleep(Duration::from_millis(average_ms / 2 + random.u64(0..average_ms))).await;
-}
-
-async fn use_gateway(site: Rc<Site>, gateway: usize, results: Rc<Results>, mut random: Rng) {
-    let pause_ms = if gateway < BUSY_GATEWAYS { BUSY_PAUSE_MS } else { QUIET_PAUSE_MS };
-    // Each user keeps to one of the two VPN gateways, so that no token is used twice at once.
-    let is_vpn = site.gateways[gateway].application == Application::Vpn;
-    let users = (0..USERS).filter(move |user| !is_vpn || usize::from(*user) % 2 == gateway);
-    for user in users.cycle() {
-        pause(pause_ms, &mut random).await;
-        let typo = match random.u8(0..16) {
-            0 => Typo::Password,
-            1 => Typo::Passcode,
-            _ => Typo::None,
-        };
-        let site = site.clone();
-        let results = results.clone();
-        spawn_local(async move {
-            let answer = sign_in(&site, &site.gateways[gateway], user, typo).await;
-            if typo == Typo::None {
-                let is_allowed = answer.is_some_and(|answer| answer.code == Accepted);
-                let count = if is_allowed { &results.allowed } else { &results.failed };
-                count.set(count.get() + 1);
+    /// Has users sign in at all gateways. Returns those who failed without a typing error.
+    pub(super) async fn round(&mut self) -> Vec<String> {
+        self.probe();
+        let site = self.site;
+        let mut sign_ins = Vec::new();
+        for (number, gateway) in site.gateways.iter().enumerate() {
+            let count = if number < BUSY_GATEWAYS { self.size } else { FEW };
+            let turns = self.rounds * count..(self.rounds + 1) * count;
+            for (user, place) in users(gateway, number, turns).zip(0..) {
+                let typo = match self.random.u8(0..16) {
+                    0 => Typo::Password,
+                    1 => Typo::Passcode,
+                    _ => Typo::None,
+                };
+                sign_ins.push(async move {
+                    sleep(PAUSE * place).await;
+                    let answer = sign_in(site, gateway, user, typo).await;
+                    let is_allowed = answer.is_some_and(|answer| answer.code == Accepted);
+                    (typo == Typo::None && !is_allowed).then(|| gateway.application.username(user))
+                });
             }
-        });
+        }
+        self.rounds += 1;
+        join_all(sign_ins).await.into_iter().flatten().collect()
     }
+
+    /// The stranger knows the names of users and gateways, but no secret.
+    fn probe(&mut self) {
+        for _ in 0..self.size {
+            let stranger = self.stranger.at(self.random.usize(0..NODES));
+            let user = Application::Vpn.username(self.random.u16(0..USERS));
+            let question =
+                Question::login(&user, "guess").with(AttributeType::NAS_IDENTIFIER, b"vpn-1");
+            match self.random.u8(0..3) {
+                0 => drop(stranger.send(&question)),
+                1 => drop(stranger.send(&question.unsigned())),
+                _ => stranger.send_bytes(b"no RADIUS packet at all"),
+            }
+        }
+    }
+}
+
+/// Users take turns. Each keeps to one of the two VPN gateways, so no token is used twice at once.
+fn users(gateway: &Gateway, number: usize, turns: Range<usize>) -> impl Iterator<Item = u16> {
+    let is_vpn = gateway.application == Application::Vpn;
+    let own = (0..USERS).filter(move |user| !is_vpn || usize::from(*user) % 2 == number);
+    own.cycle().skip(turns.start).take(turns.len())
 }
 
 async fn sign_in(site: &Site, gateway: &Gateway, user: u16, typo: Typo) -> Option<Answer> {
@@ -90,7 +107,7 @@ async fn sign_in(site: &Site, gateway: &Gateway, user: u16, typo: Typo) -> Optio
             if answer.code != Asked {
                 return Some(answer);
             }
-            sleep(READING).await;
+            sleep(PAUSE).await;
             let passcode = mistyped(latest_sms(site, user)?, typo == Typo::Passcode);
             ask(gateway, Question::login(&name, &passcode).answering(&answer)).await
         }
@@ -125,19 +142,4 @@ pub(super) async fn ask(gateway: &Gateway, question: Question) -> Option<Answer>
         }
     }
     None
-}
-
-/// The stranger knows the names of users and gateways, but no secret.
-async fn probe(stranger: Nas, mut random: Rng) {
-    loop {
-        pause(BUSY_PAUSE_MS, &mut random).await;
-        let stranger = stranger.at(random.usize(0..NODES));
-        let question = Question::login(&Application::Vpn.username(random.u16(0..USERS)), "guess")
-            .with(AttributeType::NAS_IDENTIFIER, b"vpn-1");
-        match random.u8(0..3) {
-            0 => drop(stranger.send(&question)),
-            1 => drop(stranger.send(&question.unsigned())),
-            _ => stranger.send_bytes(b"no RADIUS packet at all"),
-        }
-    }
 }
