@@ -15,16 +15,17 @@ use super::file::ConfigurationFile;
 use super::front::Fronts;
 use super::grant::{Cause, Grant};
 use super::model::{
-    App, GROUPS, INACTIVE_DAYS, Ledger, Model, Person, Policy, Source, User, Visit,
+    App, DirectoryState, GROUPS, INACTIVE_DAYS, Ledger, Model, Person, Policy, Source, User, Visit,
 };
 use super::story::Story;
 use super::token::Token;
-use crate::harness::Scene;
+use crate::harness::{MailServer, Nas, Scene};
 
 /// The users who stay for all three years, so that their counters grow old.
-pub(super) const FOUNDERS: [(&str, &str, Source); 5] = [
-    ("dora", "Midsummer240619", Source::Directory),
-    ("dirk", "harbour lights 170583", Source::Directory),
+pub(super) const FOUNDERS: [(&str, &str, Source); 6] = [
+    ("dora", "Midsummer240619", Source::Radius),
+    ("dirk", "harbour lights 170583", Source::Ldap),
+    ("dana", "on call again", Source::Ldap),
     ("lena", "Wintergarden202612", Source::Local),
     ("luis", "correct horse", Source::Local),
     (ADMINISTRATOR, "battery staple", Source::Local),
@@ -38,6 +39,10 @@ pub(crate) struct Company {
     pub(super) fronts: Fronts,
     pub(super) file: ConfigurationFile,
     pub(super) agency: Agency,
+    /// It gets the alerts.
+    pub(super) pager: MailServer,
+    /// The warehouse's gateway, once it has one.
+    pub(super) switch: Option<Nas>,
     pub(super) random: Rng,
     pub(super) story: Story,
     pub(super) model: Model,
@@ -70,6 +75,15 @@ pub(crate) struct Totals {
     pub(super) campaigns: u32,
     pub(super) clock_jumps: u32,
     pub(super) retention_cuts: u32,
+    pub(super) outages: u32,
+    pub(super) emergency_sign_ins: u32,
+    /// Sign-ins during an outage that no password and passcode could let succeed.
+    pub(super) kept_out: u32,
+    /// Late shifts that were worked to their end, and those that were watched while nobody came.
+    pub(super) shifts: u32,
+    pub(super) quiet_shifts: u32,
+    /// Each is for a gateway that the company broke.
+    pub(super) gateway_alerts: u32,
     pub(super) state_bytes: usize,
     /// The days on which the configuration file had an expired exemption.
     pub(super) files_with_expired: u32,
@@ -83,6 +97,8 @@ impl Company {
         at.set("console.idle_minutes", "0").await;
         // The default would let the state of so small a company grow for a century.
         at.set("attempts.kept", "1024").await;
+        let pager = at.mail_server().await;
+        at.set("alert.mail", "on-call@example.org").await;
         for group in GROUPS {
             at.perform(api::AddGroup { body: GroupSpec { name: group.to_owned() } }).await?;
         }
@@ -91,6 +107,8 @@ impl Company {
             fronts: Fronts::add(&at).await?,
             file: ConfigurationFile::create(&at).await?,
             agency: Agency::default(),
+            pager,
+            switch: None,
             at,
             random: Rng::with_seed(seed),
             story,
@@ -98,6 +116,8 @@ impl Company {
                 people: Vec::new(),
                 policies,
                 campaign: None,
+                plan: None,
+                directory: DirectoryState::Up,
                 ledger: Ledger::default(),
             },
             grants: Vec::new(),
@@ -190,7 +210,7 @@ impl Company {
         let account = self.at.user(&person.name).in_groups(&groups);
         match person.source {
             Source::Local => drop(account.with_password(&person.password).await),
-            Source::Directory => {
+            Source::Ldap | Source::Radius => {
                 self.fronts.add_to_directory(&person);
                 account.await;
             }
@@ -251,6 +271,12 @@ impl fmt::Display for Totals {
             campaigns,
             clock_jumps,
             retention_cuts,
+            outages,
+            emergency_sign_ins,
+            kept_out,
+            shifts,
+            quiet_shifts,
+            gateway_alerts,
             state_bytes,
             files_with_expired,
         } = self;
@@ -259,7 +285,9 @@ impl fmt::Display for Totals {
             "{accepted} accepted and {denied} denied sign-ins, {working_grants} uses of working \
              and {ended_grants} of ended grants, {logouts} logouts, {previews} previews, \
              {reports} reports, {campaigns} campaigns, \
-             {clock_jumps} clock jumps, {retention_cuts} retention cuts, \
+             {clock_jumps} clock jumps, {retention_cuts} retention cuts, {outages} directory outages \
+             with {emergency_sign_ins} emergency sign-ins and {kept_out} kept out, {shifts} worked \
+             and {quiet_shifts} quiet late shifts, {gateway_alerts} true gateway alerts, \
              {files_with_expired} days with an expired exemption in the file, a state \
              of {state_bytes} bytes"
         )

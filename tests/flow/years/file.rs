@@ -43,13 +43,10 @@ impl ConfigurationFile {
         Ok(())
     }
 
-    /// Copies the record of `app` from a new export.
-    pub(super) async fn update(&mut self, at: &Scene, app: App) -> Result<()> {
-        let record = export(at).await?["applications"][app.name()].clone();
-        self.content
-            .entry("applications".to_owned())
-            .or_default()
-            .insert(app.name().to_owned(), record);
+    /// Copies one record from a new export.
+    pub(super) async fn update(&mut self, at: &Scene, section: &str, name: &str) -> Result<()> {
+        let record = export(at).await?[section][name].clone();
+        self.content.entry(section.to_owned()).or_default().insert(name.to_owned(), record);
         Ok(())
     }
 
@@ -64,6 +61,15 @@ impl ConfigurationFile {
 
     pub(super) async fn apply(&self, at: &Scene) -> Result<ConfigurationPlan> {
         apply(at, self.content.clone()).await
+    }
+
+    /// Applies it with `--overwrite` for each application, which gives back the exemptions that they have lost.
+    pub(super) async fn overwrite_applications(&self, at: &Scene) -> Result<()> {
+        let overwrite = App::ALL.map(|app| format!("applications.{}", app.name())).into();
+        let configuration = self.content.clone();
+        let body = ConfigurationSpec { configuration, overwrite, ..Default::default() };
+        at.perform(api::ApplyConfiguration { query: DryRun::default(), body }).await?;
+        Ok(())
     }
 }
 

@@ -77,5 +77,6 @@ impl Company {
         self.revoke(|grant| grant.visit.user == user);
         self.model.people[user].bypass = None;
         self.model.people[user].pass = None;
+        self.model.people[user].verified = None;
     }
 }

@@ -9,6 +9,7 @@ mod agency;
 mod calendar;
 mod check;
 mod company;
+mod emergency;
 mod file;
 mod front;
 mod grant;
@@ -25,10 +26,12 @@ use crate::harness::{Scene, seeds, try_flow};
 
 /// The environment variable that chooses the seeds, such as `7` or `1-100`.
 const SEEDS: &str = "WATCHWORD_YEARS_SEEDS";
+/// The days of a short run.
+const MONTH: u32 = 30;
 
 #[test]
 fn model_company_passes_a_month() {
-    assert!(passes(1, 30), "see above");
+    assert!(passes(1, MONTH), "see above");
 }
 
 #[test]
@@ -62,9 +65,11 @@ async fn live(at: Scene, seed: u64, days: u32, story: Story) -> Result<String> {
     let mut company = Company::found(at, seed, story).await?;
     for day in 0..days {
         company.begin_day(day).await;
-        for (number, actor) in (0..).zip(actor::ALL) {
-            // Each actor has a turn in the first days, so that a short run includes the rare ones.
-            if number == day || company.one_in(actor.every_days) {
+        let slow = if day < MONTH { &[] } else { actor::SLOW };
+        let actors = (0..).zip(actor::ALL).chain((MONTH..).zip(slow));
+        for (first_day, actor) in actors {
+            // Each actor has an early turn, so that every run includes the rare ones.
+            if first_day == day || company.one_in(actor.every_days) {
                 (actor.act)(&mut company).await?;
             }
         }

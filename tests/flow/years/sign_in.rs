@@ -23,6 +23,8 @@ const USUAL_APPS: [App; 16] = {
 const UNACCEPTED_MAX: u64 = 5;
 /// How many working grants of one kind the checks follow for a user.
 const FOLLOWED_MAX: usize = 2;
+/// How long a node takes to store or delete the hash of a directory password.
+const HASHING: Duration = Duration::from_millis(50);
 
 impl Company {
     /// Somewhere that `user` might try to sign in.
@@ -136,11 +138,21 @@ impl Company {
         let entry = self.fronts.sign_in(app, &self.name(user), place, input).await;
         let result = match &entry {
             Ok(Some(_)) => "accepted",
+            Ok(None) if input.is_unanswered() => "no response",
             Ok(None) => "denied",
             Err(_) => "error",
         };
         self.note(user, &format!("{} from {place:?} with {input}: {result}", app.name()));
         let entry = entry?;
+        if input.is_unanswered() && !self.model.directory.is_down() {
+            return Err(self.failure(user, "gets no response"));
+        }
+        // The directory itself says what it has verified, whatever became of the sign-in.
+        for (_, password) in self.fronts.ldap_directory.take_accepted() {
+            if self.model.note_accepted(user, password) {
+                self.wait_for_hash().await;
+            }
+        }
         if !input.is_abandoned() {
             self.model.ledger.sign_ins.push((clock::now(), visit, entry.is_some()));
         }
@@ -151,6 +163,10 @@ impl Company {
             self.denials_today += 1;
         }
         Ok(entry)
+    }
+
+    pub(super) async fn wait_for_hash(&self) {
+        self.at.wait(HASHING).await;
     }
 
     /// Updates the model after an accepted sign-in.

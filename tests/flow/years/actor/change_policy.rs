@@ -74,7 +74,7 @@ pub(super) async fn save(company: &mut Company, app: App, policy: Policy) -> Res
     let saved =
         company.at.perform(api::EditApplication { name: app.name().to_owned(), body }).await;
     saved.with_context(|| format!("cannot give {app:?} the policy {rules}"))?;
-    company.file.update(&company.at, app).await?;
+    company.file.update(&company.at, "applications", app.name()).await?;
     company.story.add(None, &format!("{} gets the policy {rules}", app.name()));
 
     let model = &company.model;

@@ -9,7 +9,7 @@ use crate::years::model::{App, Source, Verdict, Visit};
 pub(super) async fn act(company: &mut Company) -> Result<()> {
     // At the VPN, only the directory can tell whether six final digits are a passcode.
     let is_hard_case = !company.one_in(3);
-    let Some(user) = company.pick(|it| !is_hard_case || it.source == Source::Directory) else {
+    let Some(user) = company.pick(|it| !is_hard_case || it.source != Source::Local) else {
         return Ok(());
     };
     let visit = if is_hard_case {

@@ -6,6 +6,7 @@
 mod bypass;
 mod campaign;
 mod change_groups;
+mod change_password;
 mod change_phone;
 mod change_policy;
 mod cut_retention;
@@ -13,6 +14,7 @@ mod end_date;
 mod exempt_user;
 mod help_desk;
 mod late_passcode;
+mod late_shift;
 mod lay_off;
 mod leave;
 mod lockout;
@@ -21,6 +23,7 @@ mod mail_client;
 mod mistype_passcode;
 mod mistype_password;
 mod namesakes;
+mod outage;
 mod pass;
 mod restart;
 mod restore;
@@ -28,6 +31,7 @@ mod revoke_key;
 mod suspend;
 mod turnover;
 mod wrong_clock;
+mod wrong_secret;
 
 use anyhow::Result;
 use futures::future::LocalBoxFuture;
@@ -69,6 +73,15 @@ pub(super) const ALL: &[Actor] = &[
     every(200, |company| Box::pin(lay_off::act(company))),
     every(200, |company| Box::pin(revoke_key::act(company))),
     every(15, |company| Box::pin(campaign::act(company))),
+];
+
+/// These begin after the first month, to keep a short run short.
+pub(super) const SLOW: &[Actor] = &[
+    every(40, |company| Box::pin(outage::act(company))),
+    every(90, |company| Box::pin(change_password::act(company))),
+    every(150, |company| Box::pin(wrong_secret::act(company))),
+    // This takes until the evening.
+    every(1, |company| Box::pin(late_shift::act(company))),
 ];
 
 const fn every(every_days: u32, act: Step) -> Actor {

@@ -6,7 +6,7 @@ use watchword_api::{self as api, ResyncSpec, ReviewDecision, ReviewerSpec, Unblo
 use watchword_core::access::actor::Actor;
 
 use super::{
-    Step, change_groups, change_policy, lay_off, lost_phone, revoke_key, suspend, turnover,
+    Step, change_groups, change_policy, lay_off, lost_phone, outage, revoke_key, suspend, turnover,
 };
 use crate::harness::{GapLength, minutes};
 use crate::years::check::{logouts, logs};
@@ -48,6 +48,10 @@ pub(super) async fn act(company: &mut Company) -> Result<()> {
     company.note_start(&format!("the node is restored: {gap:?} gap"));
 
     company.wait(minutes(10)).await;
+    // Not always: after its hour, nothing shows that users get in within ten minutes.
+    if company.model.plan.is_some() && company.random.bool() {
+        outage::follow_restore(company).await?;
+    }
     for user in company.users(|person| !person.is_deleted && person.token.is_some()) {
         sign_in_again(company, user, gap).await?;
     }
@@ -68,6 +72,7 @@ fn close_gap_in_model(company: &mut Company) {
     for person in &mut company.model.people {
         person.bypass = None;
         person.pass = None;
+        person.verified = None;
         if let Some(token) = &mut person.token {
             token.catch_up_with_restore();
         }

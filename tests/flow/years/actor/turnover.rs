@@ -23,7 +23,7 @@ pub(super) async fn act(company: &mut Company) -> Result<()> {
 async fn join(company: &mut Company) -> Result<()> {
     let name = format!("new{:03}", company.model.people.len());
     let password = company.choose(&["tin whistle", "Newcomer314159"]);
-    let source = company.choose(&[Source::Local, Source::Local, Source::Directory]);
+    let source = company.choose(&[Source::Local, Source::Local, Source::Radius, Source::Ldap]);
     let user = company.add_user(Person::new(&name, password, source)).await?;
     if company.one_in(4) {
         return company.add_token(user).await;
@@ -37,18 +37,22 @@ async fn join(company: &mut Company) -> Result<()> {
 }
 
 /// Disables the account, or deletes it.
-async fn leave(company: &mut Company, user: User) -> Result<()> {
-    let name = company.name(user);
-    let event = if company.model.people[user].is_disabled || company.random.bool() {
-        company.at.perform(api::DeleteUser { user: name, query: Deletion::default() }).await?;
-        company.model.people[user].is_deleted = true;
-        "is deleted"
-    } else {
-        company.at.edit_user(&name, |edit| edit.enabled = Some(false)).await?;
-        company.model.people[user].is_disabled = true;
-        "is disabled"
-    };
+pub(super) async fn leave(company: &mut Company, user: User) -> Result<()> {
+    if company.model.people[user].is_disabled || company.random.bool() {
+        return delete(company, user).await;
+    }
+    company.at.edit_user(&company.name(user), |edit| edit.enabled = Some(false)).await?;
+    company.model.people[user].is_disabled = true;
     company.revoke_everything_of(user);
-    company.note_change(user, event);
+    company.note_change(user, "is disabled");
+    Ok(())
+}
+
+pub(super) async fn delete(company: &mut Company, user: User) -> Result<()> {
+    let query = Deletion::default();
+    company.at.perform(api::DeleteUser { user: company.name(user), query }).await?;
+    company.model.people[user].is_deleted = true;
+    company.revoke_everything_of(user);
+    company.note_change(user, "is deleted");
     Ok(())
 }

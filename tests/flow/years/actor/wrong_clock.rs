@@ -27,8 +27,11 @@ pub(super) async fn act(company: &mut Company) -> Result<()> {
         person.bypass = None;
         person.pass = None;
         person.exempt_until.clear();
+        if let Some(verified) = &mut person.verified {
+            verified.put_in_doubt();
+        }
     }
-    company.file.apply(&company.at).await?;
+    company.file.overwrite_applications(&company.at).await?;
     company.note_start("the clock was years ahead");
     logouts::check(company).await?;
     company.wait(minutes(15)).await;

@@ -1,4 +1,4 @@
-//! The company has no attacker, so the node raises no alert.
+//! The company has no attacker, so no alert outlasts its cause.
 
 use anyhow::{Result, anyhow};
 use watchword_api::{self as api, AlertCode};

@@ -31,9 +31,9 @@ async fn compare(company: &Company, user: User, place: Place) -> Result<()> {
         let expected = company.model.verdict(Visit { user, app, place });
         let is_right = match expected {
             Verdict::Denied | Verdict::NoMethod => !shown.verdict.is_open(),
-            // The directory is a RADIUS server, which cannot be asked whether it has the user.
+            // A RADIUS server cannot be asked whether it has the user.
             _ if shown.verdict == AccessVerdict::Unknown => {
-                company.model.people[user].source == Source::Directory
+                company.model.people[user].source == Source::Radius
             }
             _ if expected.is_password_only() => shown.verdict == AccessVerdict::PasswordOnly,
             Verdict::Allowed(_) => shown.verdict == AccessVerdict::SecondFactor,

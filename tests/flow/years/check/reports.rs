@@ -65,6 +65,9 @@ async fn check_quarter(company: &mut Company, time: Timestamp) -> Result<()> {
         let granted: Vec<_> = granted.map(|(_, user)| user.clone()).collect();
         ensure!(names(listed) == granted, "{name} lists {listed:?}, not {granted:?}");
     }
+    let started = ledger.emergencies.iter().filter(|time| period.contains(time)).count();
+    let listed = &report.emergencies;
+    ensure!(listed.len() == started, "{name} lists {listed:?}, not {started} emergencies");
     let administrators = names(&report.administrators);
     let mut appointed = vec![ADMINISTRATOR, AUDITOR, OWNER];
     if ledger.auditor_left.is_some_and(|left| left <= period.start) {
@@ -75,9 +78,10 @@ async fn check_quarter(company: &mut Company, time: Timestamp) -> Result<()> {
     Ok(())
 }
 
-/// Whether a node records an unanswered prompt depends on its timers, which hardly run here.
+/// Whether a node records an unanswered prompt or request depends on its timers, which hardly run here.
 async fn unanswered(company: &Company, period: &str, application: &str) -> Result<u64> {
     let query = PeriodQuery { period: text(period), application: text(application), group: None };
     let report = company.at.perform(api::ShowPeriodReport { query }).await?;
-    Ok(report.reason_codes.get(&ReasonCode::PromptUnanswered).copied().unwrap_or(0))
+    let codes = [ReasonCode::PromptUnanswered, ReasonCode::DirectoryUnavailable];
+    Ok(codes.iter().filter_map(|code| report.reason_codes.get(code)).sum())
 }

@@ -15,6 +15,8 @@ const SETTLED_DAY_MAX: u32 = 800;
 /// Users, grants and blocks of sign-ins come and go.
 const VARIATION_PERCENT: usize = 15;
 const SEGMENT_BYTES: usize = 90;
+/// What a recent sign-in takes for its user and addresses, until they are removed after 90 days.
+const NAME_BYTES: usize = 42;
 /// About three rows.
 const TOTALS_BYTES_A_DAY: usize = 40;
 
@@ -27,7 +29,12 @@ pub(super) async fn check(company: &mut Company) -> Result<()> {
     let segments: Vec<_> = company.at.look(|state| state.history().segments().collect());
     let oldest_ms = segments.first().map_or(0, |(_, it)| clock::now().ms_since(it.since));
     ensure!(oldest_ms < u64::from(SETTLED_DAY) * DAY_MS, "the audit log does not expire");
-    let size = company.totals.state_bytes - segments.len() * SEGMENT_BYTES;
+    // A few late shifts fill the whole record with sign-ins that still have their names.
+    let named = company.at.look(|state| {
+        let attempts = state.attempts();
+        attempts.iter_from(attempts.expired()).count()
+    });
+    let size = company.totals.state_bytes - segments.len() * SEGMENT_BYTES - named * NAME_BYTES;
     company.story.add(None, &format!("the state has {size} bytes"));
     // A restore drops grants and recent requests, so the state is smaller than usual for a while.
     let is_refilled = company.restored.is_none_or(|day| company.day - day >= EVERY_DAYS);

@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 
-use super::{Credential, Entry, Input, page, use_both_sources};
+use super::{Credential, Entry, Input, page, use_all_sources};
 use crate::harness::{Loaded, Scene};
 use crate::web::proxy::{self, NAVIGATION, Proxy};
 use crate::years::model::{App, Place};
@@ -11,7 +11,7 @@ const SITE: &str = "https://intranet.example.com";
 const HOME_PAGE: &str = "https://intranet.example.com/";
 
 pub(super) async fn add(at: &Scene) {
-    at.add_web_client(App::Intranet.name(), proxy::protocol(&[SITE]), use_both_sources).await;
+    at.add_web_client(App::Intranet.name(), proxy::protocol(&[SITE]), use_all_sources).await;
 }
 
 pub(super) async fn sign_in(

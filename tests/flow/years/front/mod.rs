@@ -21,16 +21,21 @@ use watchword_api::PolicyChange;
 
 pub(super) use self::oidc::sid_in;
 use self::oidc::{Tokens, Wiki};
-use super::model::{App, Person, Place};
-use crate::harness::{LdapConnection, LogoutEndpoint, Nas, Scene, minutes, text};
+use super::model::{App, Person, Place, Source};
+use crate::harness::{
+    LdapConnection, LdapDirectory, LogoutEndpoint, Nas, Question, Scene, minutes, text,
+};
 
+/// Its name at the node.
+pub(super) const LDAP_DIRECTORY: &str = "ad";
 /// Lifetimes end hours away from the time at which the company works, so that no result depends on a tick.
 const WEB_SESSION_HOURS: u64 = 100;
 const OFFLINE_HOURS: u64 = 200 * 24 + 5;
 
 pub(crate) struct Fronts {
     at: Scene,
-    /// The directory's passwords, by username.
+    pub(super) ldap_directory: LdapDirectory,
+    /// The RADIUS directory's passwords, by username.
     directory: Rc<RefCell<BTreeMap<String, String>>>,
     vpn: Nas,
     shop_key: String,
@@ -46,8 +51,10 @@ pub(crate) struct Input {
     pub(super) code: Option<String>,
     /// Whether the code is sent with the password, if the front allows both ways.
     pub(super) is_one_step: bool,
-    /// Whether a prompt has found the user without a code, so that the node has decided nothing.
+    /// Whether the node has decided nothing, as when a prompt has found the user without a code.
     is_abandoned: Cell<bool>,
+    /// Whether that is because the node has dropped the request.
+    is_unanswered: Cell<bool>,
 }
 
 /// An accepted sign-in.
@@ -72,10 +79,12 @@ pub(crate) enum Credential {
 }
 
 impl Fronts {
-    /// Adds the directory and the applications.
+    /// Adds the directories and the applications.
     pub(super) async fn add(at: &Scene) -> Result<Self> {
         at.set("web.session_hours", &WEB_SESSION_HOURS.to_string()).await;
         ldap::add(at).await;
+        let ldap_directory = at.ldap_directory(1).await;
+        ldap_directory.know_only_listed();
         let directory: Rc<RefCell<BTreeMap<String, String>>> = Rc::default();
         let passwords = directory.clone();
         at.directory(move |name, typed| {
@@ -83,14 +92,15 @@ impl Fronts {
         })
         .await;
         for app in [App::Portal, App::Console] {
-            at.edit_client(app.name(), use_both_sources).await?;
+            at.edit_client(app.name(), use_all_sources).await?;
         }
         forward_auth::add(at).await;
         let logouts = at.logout_endpoint(App::Wiki.name()).await;
         Ok(Self {
             at: at.clone(),
+            ldap_directory,
             directory,
-            vpn: at.client_with(App::Vpn.name(), use_both_sources).await,
+            vpn: at.client_with(App::Vpn.name(), use_all_sources).await,
             shop_key: rest::add(at).await?,
             wiki: Wiki::add(at, &logouts).await?,
             logouts,
@@ -98,7 +108,15 @@ impl Fronts {
     }
 
     pub(super) fn add_to_directory(&self, person: &Person) {
+        if person.source == Source::Ldap {
+            return self.ldap_directory.set_password(&person.name, &person.password);
+        }
         self.directory.borrow_mut().insert(person.name.clone(), person.password.clone());
+    }
+
+    /// The VPN gateway sends a request that the node cannot read.
+    pub(super) fn send_with_wrong_secret(&self, name: &str) {
+        self.vpn.knowing("the secret of another gateway").send(&Question::login(name, "unread"));
     }
 
     /// `None`: the user does not get in.
@@ -110,7 +128,7 @@ impl Fronts {
         input: &Input,
     ) -> Result<Option<Entry>> {
         match app {
-            App::Vpn => Ok(radius::sign_in(&self.vpn, name, place, input).await),
+            App::Vpn => radius::sign_in(&self.at, &self.vpn, name, place, input).await,
             App::Mail => ldap::sign_in(&self.at, name, input).await,
             App::Shop => rest::sign_in(&self.at, &self.shop_key, name, place, input).await,
             App::Wiki => self.wiki.sign_in(name, place, input).await,
@@ -135,7 +153,17 @@ impl Fronts {
 
 impl Input {
     pub(super) fn new(password: String, code: Option<String>, is_one_step: bool) -> Self {
-        Self { password, code, is_one_step, is_abandoned: Cell::new(false) }
+        Self {
+            password,
+            code,
+            is_one_step,
+            is_abandoned: Cell::default(),
+            is_unanswered: Cell::default(),
+        }
+    }
+
+    pub(super) fn is_unanswered(&self) -> bool {
+        self.is_unanswered.get()
     }
 
     pub(super) fn is_abandoned(&self) -> bool {
@@ -190,6 +218,6 @@ impl Credential {
     }
 }
 
-fn use_both_sources(policy: &mut PolicyChange) {
-    policy.first_factor = text("local,corp");
+fn use_all_sources(policy: &mut PolicyChange) {
+    policy.first_factor = text("local,ad,corp");
 }

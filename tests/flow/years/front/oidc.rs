@@ -9,7 +9,7 @@ use watchword_api::{ClientProtocol, OidcClientChange};
 use watchword_base::clock;
 use watchword_core::time::Timestamp;
 
-use super::{Credential, Entry, Input, OFFLINE_HOURS, page, use_both_sources};
+use super::{Credential, Entry, Input, OFFLINE_HOURS, page, use_all_sources};
 use crate::harness::{Loaded, LogoutEndpoint, Scene, texts};
 use crate::years::model::{App, Place};
 
@@ -38,7 +38,7 @@ impl Wiki {
             backchannel_logout_uri: Some(logouts.uri.clone()),
             ..OidcClientChange::default()
         });
-        let (_, secret) = at.add_web_client(App::Wiki.name(), protocol, use_both_sources).await;
+        let (_, secret) = at.add_web_client(App::Wiki.name(), protocol, use_all_sources).await;
         let credentials = format!("wiki:{}", secret.context("no client secret")?);
         let authorization = format!("Basic {}", BASE64.encode(credentials.as_bytes()));
         Ok(Self { at: at.clone(), authorization })

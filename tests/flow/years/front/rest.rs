@@ -4,7 +4,7 @@ use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 use watchword_api::{self as api, ClientProtocol, ClientSpec, KeySpec, PolicyChange, SdkChange};
 
-use super::{Entry, Input, use_both_sources};
+use super::{Entry, Input, use_all_sources};
 use crate::harness::Scene;
 use crate::years::model::{App, Place};
 
@@ -12,7 +12,7 @@ use crate::years::model::{App, Place};
 pub(super) async fn add(at: &Scene) -> Result<String> {
     let name = App::Shop.name().to_owned();
     let mut policy = PolicyChange::default();
-    use_both_sources(&mut policy);
+    use_all_sources(&mut policy);
     let body =
         ClientSpec { name: name.clone(), protocol: ClientProtocol::Sdk(SdkChange {}), policy };
     at.perform(api::AddApplication { body }).await?;

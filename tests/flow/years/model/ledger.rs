@@ -7,10 +7,16 @@ use watchword_core::time::Timestamp;
 
 use super::Visit;
 
+/// The application at which the scanners sign in. They share one account, which is no [`Person`](super::Person).
+pub(crate) const WAREHOUSE: &str = "warehouse";
+
 #[derive(Clone, Default)]
 pub(crate) struct Ledger {
     /// Each sign-in that was decided, and whether it was allowed.
     pub(crate) sign_ins: Vec<(Timestamp, Visit, bool)>,
+    pub(crate) scanner_sign_ins: Vec<Timestamp>,
+    /// When each emergency started.
+    pub(crate) emergencies: Vec<Timestamp>,
     /// Who has got a bypass or a pass, as far as the audit log must know.
     pub(crate) bypasses: Vec<(Timestamp, String)>,
     pub(crate) passes: Vec<(Timestamp, String)>,
@@ -35,6 +41,12 @@ impl Ledger {
             counts[usize::from(!is_allowed)] += 1;
             users.extend(is_allowed.then_some(visit.user));
         }
-        Figures { users: users.len() as u64, ..figures }
+        figures.users = users.len() as u64;
+        let scans = self.scanner_sign_ins.iter().filter(|time| period.contains(time)).count();
+        if scans > 0 {
+            figures.applications.insert(WAREHOUSE.to_owned(), [scans as u64, 0]);
+            figures.users += 1;
+        }
+        figures
     }
 }

@@ -5,6 +5,7 @@
 
 mod campaign;
 mod ledger;
+mod outage;
 mod person;
 mod policy;
 
@@ -13,7 +14,8 @@ use std::collections::BTreeMap;
 use watchword_core::time::Timestamp;
 
 pub(super) use self::campaign::{Campaign, Goal};
-pub(super) use self::ledger::{Figures, Ledger};
+pub(super) use self::ledger::{Figures, Ledger, WAREHOUSE};
+pub(super) use self::outage::{DirectoryState, OutageVerdict, Plan};
 pub(super) use self::person::{Exception, INACTIVE_DAYS, Leave, Person, Source};
 pub(super) use self::policy::{App, GROUPS, Methods, Place, Policy};
 use super::calendar::is_ahead;
@@ -28,6 +30,8 @@ pub(crate) struct Model {
     pub(super) people: Vec<Person>,
     pub(super) policies: BTreeMap<App, Policy>,
     pub(super) campaign: Option<Campaign>,
+    pub(super) plan: Option<Plan>,
+    pub(super) directory: DirectoryState,
     pub(super) ledger: Ledger,
 }
 
@@ -103,7 +107,7 @@ impl Model {
     fn is_denied(&self, policy: &Policy, visit: Visit) -> bool {
         let person = &self.people[visit.user];
         // The mail server binds to the built-in directory, which has only local passwords.
-        let has_no_password = visit.app == App::Mail && person.source == Source::Directory;
+        let has_no_password = visit.app == App::Mail && person.source != Source::Local;
         (policy.denies_home && visit.place == Place::Home)
             || !person.is_in_good_standing()
             || !policy.admits(person)

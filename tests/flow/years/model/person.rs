@@ -6,6 +6,7 @@ use watchword_base::clock;
 use watchword_core::time::Timestamp;
 
 use super::App;
+use super::outage::VerifiedPassword;
 use crate::years::calendar::{DAY_MS, HOUR_MS, is_ahead};
 use crate::years::token::Token;
 
@@ -19,6 +20,9 @@ const INACTIVE_MS: u64 = (INACTIVE_DAYS + 1) * DAY_MS + HOUR_MS;
 pub(crate) struct Person {
     pub(crate) name: String,
     pub(crate) password: String,
+    pub(crate) former_password: Option<String>,
+    /// What the node may use while the directory is down.
+    pub(crate) verified: Option<VerifiedPassword>,
     pub(crate) source: Source,
     pub(crate) is_administrator: bool,
     pub(crate) groups: BTreeSet<&'static str>,
@@ -45,7 +49,9 @@ pub(crate) struct Person {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Source {
     Local,
-    Directory,
+    /// The directory that has an outage plan.
+    Ldap,
+    Radius,
 }
 
 /// A bypass or a temporary access pass.
@@ -68,6 +74,8 @@ impl Person {
         Self {
             name: name.to_owned(),
             password: password.to_owned(),
+            former_password: None,
+            verified: None,
             source,
             is_administrator: false,
             groups: BTreeSet::new(),
@@ -130,7 +138,7 @@ impl Exception {
         Self { issued, until: issued.plus_ms(seconds * 1000), uses_left: uses }
     }
 
-    pub(super) fn is_usable(&self) -> bool {
+    pub(crate) fn is_usable(&self) -> bool {
         self.uses_left > 0 && is_ahead(Some(self.until))
     }
 }
