@@ -18,8 +18,6 @@ mod trial;
 
 use core::net::IpAddr;
 
-use serde::{Deserialize, Serialize};
-
 pub use self::accounting::{AccountingEvent, AccountingReport};
 pub use self::block::GatewayBlocks;
 pub use self::coverage::{Coverage, Sighting};
@@ -46,7 +44,7 @@ use crate::state::State;
 use crate::time_correction::Shift;
 
 /// One sender of RADIUS requests. Behind a load balancer that hides its senders, this is the balancer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RadiusGateway {
     /// Its application.
     pub client: ClientId,

@@ -2,15 +2,14 @@
 //!
 //! A process runs one command, so this is kept for the whole process.
 
-use std::fs::File;
-use std::io;
-use std::os::fd::AsFd;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::ArgMatches;
 use hyper::HeaderMap;
 use hyper::header::HeaderValue;
 use watchword_api::EXPORT;
+
+use crate::terminal::output::output_reaches_file;
 
 static WRITES_FILE: AtomicBool = AtomicBool::new(false);
 
@@ -23,13 +22,8 @@ pub fn note_arguments(matches: &ArgMatches) {
     let flag = |name| command.try_get_one::<bool>(name).ok().flatten().copied();
     let is_set = |name| flag(name) == Some(true);
     // A list that can be exported is, in any format, when it goes to a file.
-    let is_saved = flag("csv").is_some() && !is_set("follow") && is_output_a_file();
+    let is_saved = flag("csv").is_some() && !is_set("follow") && output_reaches_file();
     WRITES_FILE.store(is_set("csv") || is_set("excel") || is_saved, Ordering::Relaxed);
-}
-
-fn is_output_a_file() -> bool {
-    let output = io::stdout().as_fd().try_clone_to_owned().map(File::from);
-    output.and_then(|output| output.metadata()).is_ok_and(|metadata| metadata.is_file())
 }
 
 /// Says so in the headers of a request.

@@ -5,7 +5,9 @@
 //! of that. Nothing else may print: clippy and `tests/tidy` check it.
 
 use std::fmt::Display;
+use std::fs::File;
 use std::io::{self, ErrorKind, IsTerminal, Write};
+use std::os::fd::AsFd;
 
 use clap::{Args, ValueEnum};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
@@ -230,6 +232,12 @@ pub fn print_binary(bytes: &[u8]) -> Result<(), Failure> {
 /// Whether a person reads standard output.
 pub fn output_reaches_terminal() -> bool {
     io::stdout().is_terminal()
+}
+
+/// Whether standard output is redirected to a file.
+pub(crate) fn output_reaches_file() -> bool {
+    let output = io::stdout().as_fd().try_clone_to_owned().map(File::from);
+    output.and_then(|output| output.metadata()).is_ok_and(|metadata| metadata.is_file())
 }
 
 /// Whether a person reads standard error.

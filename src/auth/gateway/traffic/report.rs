@@ -6,6 +6,7 @@ use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 use watchword_core::gateway::RadiusGateway;
+use watchword_core::id::ClientId;
 use watchword_core::node::NodeId;
 use watchword_core::time::Timestamp;
 
@@ -42,10 +43,19 @@ pub struct TrafficReport {
     pub unlisted_drops: u64,
 }
 
+/// How a report names a gateway. Types of the state derive no layout.
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "RadiusGateway")]
+struct GatewayFields {
+    client: ClientId,
+    address: IpAddr,
+}
+
 /// The Access-Requests of one gateway.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GatewayTraffic {
     /// The gateway.
+    #[serde(with = "GatewayFields")]
     pub gateway: RadiusGateway,
     /// When a request has last proved that it knows the shared secret.
     pub last_heard: Option<Timestamp>,
