@@ -138,7 +138,7 @@ fn erasure_takes_the_persons_names_out_of_all_tickets() {
     });
 }
 
-/// All that the node's files have, whatever its state hides.
+/// All records in the node's archive, including those that its state hides.
 async fn in_files(at: &Scene) -> String {
     at.run(async |node| {
         let mut text = String::new();

@@ -55,7 +55,8 @@ fn nothing_replaces_the_second_factor() {
     let lenient = ClientPolicy { remembering, trusted_networks, second_factor, ..asks_directory() };
     replica.change(&root(), vpn_with(lenient));
     replica.change(&root(), AddDevice { user: Some(ALICE), device: questions_device(3) });
-    let (reason, by) = ("lost", "test");
+    let reason = "lost";
+    let by = "test";
     let pass = IssueAccessPass {
         user: ALICE,
         digest: [9; 32],
