@@ -125,12 +125,12 @@ fn the_record_goes_into_a_spreadsheet_where_nothing_in_it_is_a_formula() {
     // Each file has one audit record, and a table has none.
     node.cli(&["sign-ins"]).done();
     let file =
-        std::fs::File::create(node.directory().write_file("users.json", "")).expect("a file");
-    let mut saving = node.directory().command(&["user", "list", "--format", "json"]);
+        std::fs::File::create(node.directory().write_file("history.json", "")).expect("a file");
+    let mut saving = node.directory().command(&["user", "history", "--format", "json"]);
     assert!(saving.stdout(file).status().expect("it runs").success());
     let exports = node.cli(&["audit", "--action", "export", "--format", "json"]).json();
     let about = exports.as_array().expect("a list").iter().map(|record| &record["about"]);
-    let expected = ["sign-in log", "sign-in log", "audit log", "user history", "user list"];
+    let expected = ["sign-in log", "sign-in log", "audit log", "user history", "user history"];
     assert_eq!(about.collect::<Vec<_>>(), expected, "{exports}");
 }
 
