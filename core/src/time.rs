@@ -5,8 +5,12 @@
 
 use serde::{Deserialize, Serialize};
 
+/// Milliseconds in a minute.
+pub const MINUTE_MS: u64 = 60 * 1000;
+/// Milliseconds in an hour.
+pub const HOUR_MS: u64 = 60 * MINUTE_MS;
 /// Milliseconds in a day.
-pub const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+pub const DAY_MS: u64 = 24 * HOUR_MS;
 
 /// Milliseconds since 1970-01-01T00:00:00Z, without leap seconds.
 #[derive(
@@ -38,6 +42,11 @@ impl Timestamp {
     #[must_use]
     pub fn ending_duration(self) -> Self {
         Self(self.seconds() * 1000).plus_ms(1)
+    }
+
+    /// Whether this end was [given as a duration](Self::ending_duration).
+    pub fn is_duration_end(self) -> bool {
+        self == self.ending_duration()
     }
 
     /// Returns the milliseconds since `earlier`, or zero if `earlier` is later than this moment.

@@ -76,7 +76,7 @@ impl Shift {
     /// Corrects an end that was [given as a duration](Timestamp::ending_duration). Nobody knows when that began,
     /// so it keeps no more time than it had at the latest entry. A date stays.
     pub(crate) fn duration_end(self, until: Timestamp) -> Timestamp {
-        if until != until.ending_duration() || !self.is_ahead(until) {
+        if !until.is_duration_end() || !self.is_ahead(until) {
             return until;
         }
         self.back(until).max(self.now).minus_ms(1).ending_duration()

@@ -73,6 +73,9 @@ impl State {
         if pending.iter().any(|edit| !user_field::TEMPORARY.contains(&edit.slot.field.as_str())) {
             undo.steps.push(NextStep::Compare);
         }
+        if self.rules().corrects_all_times && earlier.expire_durations(present.clone(), self.time) {
+            undo.steps.push(NextStep::Compare);
+        }
         if earlier != present {
             present.change_into(earlier, self, by, &mut undo)?;
         }

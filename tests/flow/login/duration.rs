@@ -10,7 +10,7 @@ use watchword_radius::attribute::AttributeType;
 use watchword_sim::peer::directory::CORP;
 
 use crate::harness::{
-    Accepted, Nas, Outcome as _, Question, Scene, assert_says, flow, minutes, press, text,
+    Accepted, Nas, Outcome as _, Question, Scene, assert_says, days, flow, minutes, press, text,
 };
 
 const PASSWORD: &str = "correct horse";
@@ -183,6 +183,59 @@ fn correction_of_the_time_moves_a_duration_of_each_way_and_no_date() {
             state.correct_time(now);
             let expected = if end == "2h" { ahead.minus_ms(YEAR_MS) } else { ahead };
             assert_eq!(last_end(&state), expected, "{way:?}, {end}");
+        });
+    }
+}
+
+/// Prepares a bulk action for Jo.
+async fn prepare_job(at: &Scene, action: api::BulkAction, end: Option<&str>) -> String {
+    let options = api::BulkOptions {
+        application: text("vpn"),
+        reason: end.map(|_| "outage".to_owned()),
+        until: end.map(str::to_owned),
+        ..api::BulkOptions::default()
+    };
+    let users = vec!["jo".to_owned()];
+    let body = api::BulkSpec { action, group: None, users, filter: None, options };
+    at.perform(api::PrepareBulkAction { body }).await.done().id
+}
+
+async fn start_job(at: &Scene, id: String) -> api::JobView {
+    at.perform(api::StartJob { id, body: api::JobStart::default() }).await.done()
+}
+
+async fn accept_time(at: &Scene) {
+    at.run_timers(minutes(1)).await;
+    at.perform(api::AcceptTime {}).await.done();
+}
+
+#[test]
+fn job_and_its_undo_grant_no_duration_from_before_a_correction_of_the_time() {
+    for (end, is_undo) in [("2h", false), ("2h", true), ("2099-03-31", false), ("2099-03-31", true)]
+    {
+        flow(async move |at| {
+            at.begin_time_lapse().await;
+            let vpn = Way::ExemptUser.prepare(&at).await;
+            at.put_ahead(days(500));
+            accept_time(&at).await;
+            let id = if is_undo {
+                Way::ExemptUser.open(&at, end).await.expect("an exemption");
+                start_job(&at, prepare_job(&at, api::BulkAction::Unexempt, None).await).await.id
+            } else {
+                prepare_job(&at, api::BulkAction::Exempt, Some(end)).await
+            };
+            at.put_back(days(500));
+            accept_time(&at).await;
+            assert_eq!(at.look(|state| state.user_exemptions().count()), 0);
+
+            let job = if is_undo {
+                at.perform(api::UndoJob { id, body: api::NoFields {} }).await.done()
+            } else {
+                start_job(&at, id).await
+            };
+            let is_duration = end == "2h";
+            assert_eq!(job.counts.refused, u64::from(is_duration), "{end}: {job:?}");
+            assert_eq!(gets_in(&vpn).await, !is_duration, "{end}: {job:?}");
         });
     }
 }

@@ -11,6 +11,7 @@ use crate::id::ClientId;
 use crate::revert::NextStep;
 use crate::revert::slots::Slots;
 use crate::state::State;
+use crate::time::Timestamp;
 
 /// The fields that a review looks at.
 pub(in crate::revert) mod field {
@@ -98,6 +99,12 @@ impl ClientForm {
         slots.compound("disconnect", disconnect);
         self.rules.visit(slots);
         visit_protocol(fields, slots);
+    }
+
+    pub(super) fn exemption_ends(&mut self) -> Vec<&mut Timestamp> {
+        let mut ends = self.rules.exemption_ends();
+        ends.extend(self.put.policy.old_server.as_mut().and_then(|it| it.until.as_mut()));
+        ends
     }
 
     pub(super) fn into_command(self, state: &State) -> Result<EditClient, Refusal> {
@@ -219,6 +226,12 @@ impl RulesForm {
         let mut ends: Vec<_> = expiries.iter().map(|it| (it.of.clone(), it.until)).collect();
         slots.map(field::EXPIRIES, &mut ends);
         *expiries = ends.into_iter().map(|(of, until)| Expiry { of, until }).collect();
+    }
+
+    pub(super) fn exemption_ends(&mut self) -> Vec<&mut Timestamp> {
+        let PolicyRules { expiries, exemptions, .. } = &mut self.0;
+        let ends = Arc::make_mut(expiries).iter_mut().map(|expiry| &mut expiry.until);
+        ends.chain(exemptions.unenrolled_until.as_mut()).collect()
     }
 
     pub(super) fn into_rules(self, state: &State) -> Result<PolicyRules, Refusal> {

@@ -26,6 +26,7 @@ use crate::id::{CampaignId, DirectoryId, GroupId, PolicyId};
 use crate::outage::OutagePlan;
 use crate::settings::{Kind, Setting, Value};
 use crate::state::State;
+use crate::time::Timestamp;
 
 /// The form of one record.
 #[derive(Clone, PartialEq, Eq)]
@@ -183,6 +184,37 @@ impl Form {
             Self::SecretSetting { key: _, digest } => slots.value("value", digest),
             Self::Sealed(digest) => slots.opaque("settings", NextStep::Compare, digest),
             Self::Fixed => {}
+        }
+    }
+
+    /// Expires each exemption that was given as a duration, unless `present` has its end too. Such an end comes
+    /// from the audit log, which no correction of the time reaches. Returns whether there was one.
+    pub(super) fn expire_durations(&mut self, mut present: Self, now: Timestamp) -> bool {
+        let kept: Vec<Timestamp> = present.exemption_ends().into_iter().map(|end| *end).collect();
+        let mut has_expired = false;
+        for end in self.exemption_ends() {
+            if end.is_duration_end() && *end > now && !kept.contains(end) {
+                // It stays a duration, because the clock may be ahead right now.
+                *end = now.minus_ms(1).ending_duration();
+                has_expired = true;
+            }
+        }
+        has_expired
+    }
+
+    fn exemption_ends(&mut self) -> Vec<&mut Timestamp> {
+        match self {
+            Self::User(user) => user.exemption_ends(),
+            Self::Client(client) => client.exemption_ends(),
+            Self::Policy { rules, .. } => rules.exemption_ends(),
+            Self::Campaign { .. }
+            | Self::OutagePlan { .. }
+            | Self::Group { .. }
+            | Self::Role { .. }
+            | Self::Setting { .. }
+            | Self::SecretSetting { .. }
+            | Self::Sealed(_)
+            | Self::Fixed => Vec::new(),
         }
     }
 

@@ -153,6 +153,10 @@ impl UserForm {
         slots.value(field::HOLD, &mut self.hold);
     }
 
+    pub(super) fn exemption_ends(&mut self) -> Vec<&mut Timestamp> {
+        self.exemptions.iter_mut().filter_map(|(_, it)| it.until.as_mut()).collect()
+    }
+
     /// Adds to `undo` what turns this form into `wanted`. What lets somebody in goes first, because later
     /// commands may end it as a side effect, and then could not be repeated.
     pub(super) fn change_into(

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use watchword_core::client::{
-    ClientPolicy, Expiring, Expiry, FirstFactor, PolicyRules, SecondFactor, SharedPolicy,
+    ClientPolicy, ExemptionScope, Expiring, Expiry, FirstFactor, PolicyRules, SecondFactor,
+    SharedPolicy, UserExemption,
 };
 use watchword_core::command::{
-    AddClient, AddDevice, AddProvider, BlockUser, DeleteUser, EditClient, ExportDevices, PutClient,
-    PutPolicy, RestoreUser, Revert,
+    AddClient, AddDevice, AddProvider, BlockUser, DeleteUser, EditClient, ExemptUser,
+    ExportDevices, PutClient, PutPolicy, RestoreUser, Revert,
 };
 use watchword_core::directory::Trust;
 use watchword_core::factor::Factor;
@@ -213,6 +214,70 @@ fn expired_change_that_left_nothing_behind_needs_no_action() {
     edit_vpn(&mut replica, MALLORY, password_only_for_a_day);
     replica.pass_days(2);
     assert_eq!(steps(&replica), []);
+}
+
+/// Gives the application, or Alice at it, the exemption of this `kind`.
+fn exempt(replica: &mut Replica, by: u8, kind: &str, until: Timestamp) {
+    match kind {
+        "user" => {
+            let exemption = UserExemption { until: Some(until), reason: "x".into(), by: "".into() };
+            let scope = ExemptionScope::Client(client_id(1));
+            let command = ExemptUser { user: user_id(1), scope, exemption: Some(exemption) };
+            replica.change(&administrator(by), command);
+        }
+        "grace" => edit_vpn(replica, by, |it| it.exemptions.unenrolled_until = Some(until)),
+        _ => edit_vpn(replica, by, |it| {
+            it.second_factor = SecondFactor::None;
+            it.expiries = [Expiry { of: Expiring::PasswordOnly, until }].into();
+        }),
+    }
+}
+
+fn open_ends(replica: &Replica) -> Vec<Timestamp> {
+    let state = &replica.state;
+    let now = Timestamp(replica.now);
+    let of_clients = state.clients().flat_map(|(id, client)| state.exceptions_of(id, client, now));
+    let of_users = state.user_exemptions().filter_map(|(_, _, it)| it.until);
+    of_clients.filter_map(|(_, until)| until).chain(of_users).filter(|end| *end > now).collect()
+}
+
+#[test]
+fn revert_restores_a_date_but_no_duration_that_a_correction_has_missed() {
+    for kind in ["user", "grace", "password only"] {
+        for (is_duration, is_reverted_first) in [(false, false), (true, false), (true, true)] {
+            let mut replica = office_with_vpn(|_| ());
+            replica.jump_ahead();
+            let date = Timestamp(replica.now + DAY_MS);
+            let until = if is_duration { date.ending_duration() } else { date };
+            exempt(&mut replica, ADAM, kind, until);
+            exempt(&mut replica, MALLORY, kind, date.plus_ms(DAY_MS));
+            if !is_reverted_first {
+                replica.correct_time();
+            }
+            assert_eq!(steps(&replica).contains(&NextStep::Compare), is_duration, "{kind}");
+            revert_all(&mut replica);
+            if is_reverted_first {
+                replica.correct_time();
+            }
+            let expected = if is_duration { Vec::new() } else { vec![date] };
+            assert_eq!(open_ends(&replica), expected, "{kind}");
+            if is_duration {
+                let vpn = replica.state.client(client_id(1)).expect("it stays");
+                assert_ne!(vpn.policy.second_factor, SecondFactor::None, "{kind}");
+            }
+        }
+    }
+}
+
+#[test]
+fn revert_of_another_field_keeps_a_duration() {
+    let mut replica = office_with_vpn(|_| ());
+    let until = Timestamp(replica.now + DAY_MS).ending_duration();
+    exempt(&mut replica, ADAM, "password only", until);
+    edit_vpn(&mut replica, MALLORY, |it| it.application = "Payroll".into());
+    assert_eq!(steps(&replica), []);
+    revert_all(&mut replica);
+    assert_eq!(open_ends(&replica), [until]);
 }
 
 #[test]

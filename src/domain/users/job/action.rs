@@ -19,6 +19,7 @@ use watchword_core::command::{
     RevokeAccessPass, RevokeDevice, UnblockUser, UnlinkUser,
 };
 use watchword_core::id::{ClientId, DeviceId, UserId};
+use watchword_core::limits::TIME_AHEAD_MS;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::Device;
 use watchword_core::user::method_kind::MethodKind;
@@ -69,6 +70,9 @@ pub enum Action {
         client: ClientId,
         reason: String,
         until: Option<Timestamp>,
+        /// The cluster's time when `until` was read. No correction of the time reaches a job.
+        #[serde(default)]
+        planned: Timestamp,
     },
     /// `only`: no exemption but one with this reason.
     Unexempt {
@@ -141,6 +145,12 @@ impl Action {
         let exemption = |client| {
             let mut all = state.exemptions_of(user).filter(|(_, it)| it.lasts(now));
             all.find(|(scope, _)| *scope == ExemptionScope::Client(client)).map(|(_, it)| it)
+        };
+        let restoring = |client: ClientId, old: &UserExemption| Self::Exempt {
+            client,
+            reason: old.reason.to_string(),
+            until: old.until,
+            planned: now,
         };
         Ok(match self {
             Self::Block { until, .. } | Self::Exempt { until, .. }
@@ -244,15 +254,19 @@ impl Action {
                     )
                 })
             }
-            &Self::Exempt { client, ref reason, until } => {
+            Self::Exempt { until: Some(until), planned, .. }
+                if until.is_duration_end() && planned.ms_since(now) > TIME_AHEAD_MS =>
+            {
+                return Err(left(
+                    "the clock was corrected after this exemption's duration began; create the \
+                     exemption again",
+                ));
+            }
+            &Self::Exempt { client, ref reason, until, planned: _ } => {
                 // The earlier exemption may have expired by the time of an undo, so this one ends first.
                 let mut undo = vec![Self::Unexempt { client, only: Some(reason.clone()) }];
                 if let Some(old) = exemption(client) {
-                    undo.push(Self::Exempt {
-                        client,
-                        reason: old.reason.to_string(),
-                        until: old.until,
-                    });
+                    undo.push(restoring(client, old));
                 }
                 let exemption = Some(UserExemption { until, reason: reason.as_str().into(), by });
                 let command = ExemptUser { user, scope: ExemptionScope::Client(client), exemption };
@@ -265,10 +279,7 @@ impl Action {
                 exemption(client).filter(|it| is_meant(only, &it.reason)).and_then(|old| {
                     let command =
                         ExemptUser { user, scope: ExemptionScope::Client(client), exemption: None };
-                    undone_by(
-                        command.into(),
-                        Self::Exempt { client, reason: old.reason.to_string(), until: old.until },
-                    )
+                    undone_by(command.into(), restoring(client, old))
                 })
             }
             Self::Unlink => record.link.as_ref().and_then(|_| lasting(UnlinkUser { user }.into())),

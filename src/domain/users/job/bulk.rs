@@ -226,6 +226,7 @@ impl Recipe {
                 client: client()?,
                 reason: reason()?,
                 until: end(state, options, parse_end)?,
+                planned: clock::now().max(state.time()),
             }),
             BulkAction::Unexempt => {
                 UserStep::Act(Action::Unexempt { client: client()?, only: None })
@@ -255,7 +256,7 @@ impl Recipe {
                 details.reason = Some(reason.clone());
                 details.until = Some(end_date_text(state, *until));
             }
-            Self::Same(UserStep::Act(Action::Exempt { client, reason, until })) => {
+            Self::Same(UserStep::Act(Action::Exempt { client, reason, until, .. })) => {
                 details.application = name(*client);
                 details.reason = Some(reason.clone());
                 details.until = Some(
