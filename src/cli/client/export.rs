@@ -19,10 +19,12 @@ pub fn note_arguments(matches: &ArgMatches) {
     while let Some((_, below)) = command.subcommand() {
         command = below;
     }
-    let flag = |name| command.try_get_one::<bool>(name).ok().flatten().copied();
-    let is_set = |name| flag(name) == Some(true);
-    // A list that can be exported is, in any format, when it goes to a file.
-    let is_saved = flag("csv").is_some() && !is_set("follow") && output_reaches_file();
+    let is_set = |name| matches!(command.try_get_one::<bool>(name), Ok(Some(true)));
+    // The node knows which answers have logs or personal data. A command without an output format reads them
+    // only for its own use, and one that polls would get an entry for each request.
+    let prints_data = command.ids().any(|id| matches!(id.as_str(), "format" | "csv"));
+    let polls = is_set("follow") || is_set("preview");
+    let is_saved = prints_data && !polls && output_reaches_file();
     WRITES_FILE.store(is_set("csv") || is_set("excel") || is_saved, Ordering::Relaxed);
 }
 

@@ -124,13 +124,23 @@ fn the_record_goes_into_a_spreadsheet_where_nothing_in_it_is_a_formula() {
     }
     // Each file has one audit record, and a table has none.
     node.cli(&["sign-ins"]).done();
-    let file =
-        std::fs::File::create(node.directory().write_file("history.json", "")).expect("a file");
-    let mut saving = node.directory().command(&["user", "history", "--format", "json"]);
-    assert!(saving.stdout(file).status().expect("it runs").success());
+    node.cli(&["user", "list"]).done();
+    for command in [
+        &["user", "history", "--format", "json"][..],
+        &["user", "list"],
+        &["user", "deleted", "--format", "json"],
+        // These print no personal data, although the second reads the administrators.
+        &["application", "list"],
+        &["admin", "remove", "=evil"],
+    ] {
+        let file = std::fs::File::create(node.directory().write_file("saved", "")).expect("a file");
+        let status = node.directory().command(command).stdout(file).status().expect("it runs");
+        assert!(status.success(), "{command:?}");
+    }
     let exports = node.cli(&["audit", "--action", "export", "--format", "json"]).json();
     let about = exports.as_array().expect("a list").iter().map(|record| &record["about"]);
-    let expected = ["sign-in log", "sign-in log", "audit log", "user history", "user history"];
+    let as_csv = ["sign-in log", "sign-in log", "audit log", "user history"];
+    let expected = [&as_csv[..], &["user history", "user list", "deleted users"]].concat();
     assert_eq!(about.collect::<Vec<_>>(), expected, "{exports}");
 }
 

@@ -3,8 +3,9 @@
 //! **The rule:** after the entry, neither the state nor a record that it shows has the person's usernames, full
 //! name, email address, phone numbers or addresses. That includes the person's [earlier records](identity), and
 //! sign-ins that [found no user](crate::history::typed_name) under one of those names. Other records lose
-//! the names in their [free text](crate::history::free_text). Three things stay:
+//! the names in their [free text](crate::history::free_text). Four things stay:
 //!
+//! * mentions in other users' notes and reasons, and in the audit records that show those;
 //! * what the person has changed as an administrator, because somebody must answer for it;
 //! * digests of the usernames, so that no import adds the person again;
 //! * a session at a gateway, until it is disconnected, because the request needs the name.

@@ -76,6 +76,12 @@ pub(super) fn delete(args: &DeleteArgs) -> Done {
         args.yes.ask(question)?
     }
     node.call(DeleteUser { user: args.user.clone(), query: Deletion { erase: args.erase } })?;
+    if args.erase {
+        print_note(
+            "mentions of the user in other users' notes and reasons remain, \
+             also in the audit log; so do the user's changes as an administrator",
+        );
+    }
     print_line(&format!("{} {}", args.user, if args.erase { "erased" } else { "deleted" }))
 }
 

@@ -16,7 +16,8 @@ use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::address;
 
 const ERASURE: &str = "This permanently deletes the user, their earlier deleted accounts and all their sign-in and audit log entries \
- from all nodes. This cannot be undone. The user's data remains in backups until they expire, and on your syslog server.";
+ from all nodes. This cannot be undone. The user's data remains in backups until they expire, and on your syslog server. \
+ Mentions in other users' notes and reasons also remain, as do the user's changes as an administrator.";
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![
