@@ -8,12 +8,14 @@ use watchword_core::id::ClientId;
 use watchword_core::state::State;
 
 use super::TestLabel;
-use crate::Result;
 use crate::find::find_client;
+use crate::{AdminError, Result};
 
 /// Follows the last name of a removed application, which another one may have by now.
 const REMOVED: &str = " (removed)";
 const NAMELESS: &str = "Removed application";
+const NO_APPLICATION: &str = "No application";
+const UNKNOWN: &str = "Unknown application";
 /// The `client` of a test without a known application, as it was released.
 const TEST_CLIENT: &str = "console";
 
@@ -84,13 +86,19 @@ impl<'a> ApplicationFilter<'a> {
     }
 
     /// Those that show `name`. Tables show an application's own name, so that counts if none does.
-    pub(super) fn shown_as(state: &'a State, name: &'a str) -> Self {
+    pub(super) fn shown_as(state: &'a State, name: &'a str) -> Result<Self> {
         let shows_it = |id: &ClientId| ShownApplication::of(state, *id).application == name;
         let mut clients: BTreeSet<_> = askers(state).filter(shows_it).collect();
         if clients.is_empty() {
             clients = called(state, name);
         }
-        Self { state, name, clients }
+        // The log also shows names that belong to no application which the state can list.
+        let is_unlisted =
+            name.ends_with(REMOVED) || [NAMELESS, NO_APPLICATION, UNKNOWN].contains(&name);
+        if clients.is_empty() && !is_unlisted {
+            return Err(AdminError::NotFound { what: "application", name: name.to_owned() });
+        }
+        Ok(Self { state, name, clients })
     }
 
     pub(super) fn takes(&self, id: ClientId) -> bool {
@@ -118,7 +126,7 @@ pub(super) fn parse_id(hex: &str) -> Option<ClientId> {
 
 /// What stands in place of the application of a test that names none.
 fn without_client(label: Option<TestLabel<'_>>) -> &'static str {
-    if label.is_some() { "No application" } else { "Unknown application" }
+    if label.is_some() { NO_APPLICATION } else { UNKNOWN }
 }
 
 fn called(state: &State, name: &str) -> BTreeSet<ClientId> {

@@ -177,7 +177,7 @@ impl<'a> AttemptFilter<'a> {
         let owner = query.user.as_ref().map(|name| RecordOwner::called(state, name)).transpose()?;
         let named = query.client.as_deref().map(|name| ApplicationFilter::named(state, name));
         let shown = query.application.as_deref().map(|it| ApplicationFilter::shown_as(state, it));
-        let applications = named.transpose()?.into_iter().chain(shown).collect();
+        let applications = named.into_iter().chain(shown).collect::<Result<_>>()?;
         let kept_since = state.history_since();
         Ok(Self {
             query,
@@ -246,6 +246,7 @@ impl<'a> AttemptFilter<'a> {
             && query.until.is_none_or(|until| attempt.decided().0 < until)
             && (!query.alone || attempt.alone.is_some())
             && (!query.objected || attempt.alone.as_ref().is_some_and(|it| it.objection.is_some()))
+            && (!query.emergency || attempt.is_emergency)
             && self.takes_verdict(attempt.verdict)
             && !(self.skips_steps() && went_on())
             && reason.as_ref().is_none_or(|words| has_words(attempt.verdict, attempt.asker, words))

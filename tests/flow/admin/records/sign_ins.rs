@@ -47,6 +47,27 @@ fn sign_ins_are_found_by_what_their_columns_show() {
 }
 
 #[test]
+fn unknown_application_is_an_error_and_a_removed_one_is_not() {
+    flow(async |at| {
+        at.client("wiki").await;
+        assert_eq!(at.client("vpn").await.login("jo", "wrong").await, Rejected);
+        at.perform(api::RemoveApplication { name: "vpn".to_owned() }).await.done();
+        let search = async |name: &str| {
+            let query = AttemptQuery { application: text(name), ..AttemptQuery::default() };
+            at.perform(api::ListAttempts { query }).await
+        };
+        for (name, count) in [("vpn", 1), ("vpn (removed)", 1), ("wiki", 0), ("No application", 0)]
+        {
+            assert_eq!(search(name).await.done().items.len(), count, "{name}");
+        }
+        for name in ["vnp", "wik"] {
+            let refusal = search(name).await.refused();
+            assert!(refusal.contains(&format!("application \"{name}\" not found")), "{refusal}");
+        }
+    });
+}
+
+#[test]
 fn a_sign_in_has_a_code_beside_its_released_text_and_names_the_method() {
     flow(async |at| {
         let vpn = at.client("vpn").await;

@@ -85,7 +85,8 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         Ok(latest) => (latest.items, latest.complete_since),
         // Nobody has this name, or it is somebody else's.
         Err(error @ (PageError::NotFound(_) | PageError::Refused { .. }))
-            if cx.query.has("user") || cx.query.has("client") || mistake.is_some() =>
+            if ["user", "client", "application"].into_iter().any(|name| cx.query.has(name))
+                || mistake.is_some() =>
         {
             let filter = filter(&cx, applications?, &[]).marking(mistake.as_ref());
             let none = mistake.is_none().then(|| match error.into_form_error() {
@@ -160,6 +161,7 @@ fn filter(cx: &ConsoleRequest, mut applications: Vec<String>, shown: &[AttemptVi
         ("incomplete", "Incomplete"),
         ("alone", "Offline sign-ins"),
         ("objected", "Offline conflicts"),
+        ("emergency", "Emergency sign-ins"),
         ("tests", "Administrators' tests"),
     ];
     let codes = ReasonCode::ALL.iter().filter(|code| **code != ReasonCode::Superseded);
@@ -228,6 +230,7 @@ fn selection(filter: &FormData) -> Result<AttemptQuery, PageError> {
         incomplete,
         alone: result == "alone",
         objected: result == "objected",
+        emergency: result == "emergency",
         tests: (result == "tests").then_some(true),
         since: since.or(range.as_ref().map(|range| range.start)),
         until: range.map(|range| range.end),
