@@ -4,20 +4,18 @@ use std::fmt;
 
 use watchword_admin_kit::Result;
 use watchword_api::{self as api, Permission, ReasonCode};
-use watchword_auth::{ClusterTraffic, DropRun};
+use watchword_auth::{ClusterTraffic, DropRun, TrafficReport};
 use watchword_core::access::actor::Actor;
 use watchword_core::access::role::UserScope;
 use watchword_core::id::{ClientId, UserId};
 use watchword_core::login::attempt::{Asker, Attempt, Verdict};
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{MINUTE_MS, Timestamp};
 use watchword_domain_applications::gateway::redundancy::node_label;
 
 use super::changes::RecentChanges;
 use super::collect::ClusterReport;
-
-const MINUTE_MS: u64 = 60_000;
 
 /// The last minutes. It begins at a full minute, because nodes count requests by the minute.
 #[derive(Clone, Copy)]
@@ -36,6 +34,13 @@ impl Period {
     /// Whether it includes this minute since 1970.
     pub(super) fn has_minute(self, minute: u32) -> bool {
         u64::from(minute) * MINUTE_MS >= self.since.0
+    }
+
+    /// How many of its minutes `report` has counted, rounded up. `None`: all of them.
+    pub(super) fn minutes_covered_by(self, report: &TrafficReport) -> Option<u32> {
+        let counted_ms = report.now.ms_since(report.counted_since);
+        let minutes = u32::try_from(counted_ms.div_ceil(MINUTE_MS)).ok()?.max(1);
+        (minutes < self.minutes).then_some(minutes)
     }
 
     /// How many requests of `run` were dropped in it.

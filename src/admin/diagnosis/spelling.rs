@@ -22,25 +22,15 @@ pub(super) fn near_misses(state: &State, typed: &str) -> BTreeSet<String> {
     found.iter().map(ToString::to_string).collect()
 }
 
-/// The ways to mistype one username.
-pub(super) struct Typos<'a> {
-    name: &'a str,
-    variants: BTreeSet<String>,
-}
-
-impl<'a> Typos<'a> {
-    pub(super) fn of(name: &'a str) -> Self {
-        Self { name, variants: one_typo_away(name).into_iter().collect() }
-    }
-
-    /// Whether `typed` has one typo, or a domain before a slash in place of a backslash.
-    pub(super) fn contains(&self, typed: &str) -> bool {
-        FullName::canonical(typed).is_ok_and(|typed| {
-            let bare = typed.bare().as_str();
-            self.variants.contains(bare)
-                || bare.rsplit_once('/').is_some_and(|(_, name)| name == self.name)
-        })
-    }
+/// Whether `typed` is `name` with one typo, or with a domain before a slash in place of a backslash.
+pub(super) fn is_mistyped(name: &str, typed: &str) -> bool {
+    let Ok(typed) = FullName::canonical(typed) else { return false };
+    let bare = typed.bare().as_str();
+    let length = name.chars().count();
+    // Anybody can fill the log with long names, whose distance would be costly.
+    let is_comparable = LENGTHS.contains(&length) && bare.chars().count().abs_diff(length) <= 1;
+    (is_comparable && strsim::osa_distance(name, bare) <= 1)
+        || bare.rsplit_once('/').is_some_and(|(_, rest)| rest == name)
 }
 
 /// Each text with one character removed, replaced or inserted, or with two neighbours swapped.

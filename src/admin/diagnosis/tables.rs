@@ -169,10 +169,14 @@ fn nodes(facts: &Facts<'_>, senders: &BTreeMap<IpAddr, RadiusGateway>) -> Vec<No
         let dropped: u64 = drops.map(|run| facts.period.drops_of(run)).sum();
         RequestCounts { unanswered: counts.unanswered.max(dropped), ..counts }
     };
-    let all = facts.state.nodes().full().map(|(node, _)| NodeTraffic {
-        node,
-        name: facts.node_name(node),
-        counts: facts.nodes.traffic.iter().find(|it| it.node == node).map(counts),
+    let all = facts.state.nodes().full().map(|(node, _)| {
+        let report = facts.nodes.traffic.iter().find(|it| it.node == node);
+        NodeTraffic {
+            node,
+            name: facts.node_name(node),
+            counts: report.map(counts),
+            minutes: report.and_then(|it| facts.period.minutes_covered_by(it)),
+        }
     });
     all.collect()
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::operation::operations;
 use crate::state_word::state_words;
 use crate::wire::{Json, NoContent};
-use crate::{GatewayResultView, listed};
+use crate::{AlertCode, GatewayResultView, listed};
 
 /// The gateways that a sentence names. It counts the others.
 const NAMED_MAX: usize = 5;
@@ -131,6 +131,9 @@ pub struct GatewayView {
     /// Whether its requests are dropped.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_blocked: bool,
+    /// Why it does not work, while an alert about it lasts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fault: Option<GatewayFaultView>,
     /// The load balancers and virtual IP addresses that it sends through.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub via: Vec<String>,
@@ -144,6 +147,15 @@ pub struct GatewayView {
     /// Its result in the latest drill that has tested it, or else in the latest drill.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_drill: Option<GatewayResultView>,
+}
+
+/// The current fault of a gateway. Its next valid request ends it.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct GatewayFaultView {
+    /// The code of its alert, such as `gateway_silent`.
+    pub code: AlertCode,
+    /// When the failure began.
+    pub since: String,
 }
 
 /// The latest request of a gateway at one node.

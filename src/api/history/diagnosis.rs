@@ -157,6 +157,9 @@ pub struct NodeTraffic {
     /// Its requests. Absent if it did not report.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub counts: Option<RequestCounts>,
+    /// How many minutes these cover, if that is less than the period, as after a restart.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub minutes: Option<u32>,
 }
 
 /// How often sign-ins have failed for one reason.
@@ -211,18 +214,33 @@ state_words! {
 }
 
 impl DiagnosisView {
-    /// The requests of all gateways, as a sentence.
+    /// The requests of all gateways, and the period that the nodes have counted.
     pub fn totals(&self) -> Option<String> {
         let RequestCounts { allowed, denied, unanswered } = self.total?;
-        let period = match self.minutes {
-            1 => "minute".to_owned(),
-            minutes => format!("{minutes} minutes"),
-        };
-        let gap = if self.silent_nodes.is_empty() { "" } else { " Not all nodes have reported." };
-        Some(format!(
-            "RADIUS requests in the last {period}: {allowed} allowed, {denied} denied, \
-             {unanswered} unanswered.{gap}"
-        ))
+        let reporting = self.nodes.iter().filter(|it| it.counts.is_some());
+        let covered = reporting.map(|it| it.minutes.unwrap_or(self.minutes));
+        let longest = covered.max().unwrap_or(self.minutes);
+        let mut sentences = vec![format!(
+            "RADIUS requests in {}: {allowed} allowed, {denied} denied, {unanswered} unanswered.",
+            last_minutes(longest)
+        )];
+        for node in &self.nodes {
+            if let Some(minutes) = node.minutes.filter(|&it| it < longest) {
+                let period = last_minutes(minutes);
+                sentences.push(format!("The counts of {} cover only {period}.", node.name));
+            }
+        }
+        if !self.silent_nodes.is_empty() {
+            sentences.push("Not all nodes have reported.".to_owned());
+        }
+        Some(sentences.join(" "))
+    }
+}
+
+fn last_minutes(minutes: u32) -> String {
+    match minutes {
+        1 => "the last minute".to_owned(),
+        _ => format!("the last {minutes} minutes"),
     }
 }
 

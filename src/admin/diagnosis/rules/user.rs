@@ -15,7 +15,7 @@ use super::account::{closed_account, resync_advice, unknown_user};
 use super::directory::plan_coverage;
 use crate::diagnosis::cause::{Cause, Effect, counted};
 use crate::diagnosis::facts::{Facts, SignIn};
-use crate::diagnosis::spelling::Typos;
+use crate::diagnosis::spelling::is_mistyped;
 use crate::diagnosis::subject::Subject;
 use crate::diagnosis::tables::drop_label;
 
@@ -173,11 +173,12 @@ impl Inquiry<'_> {
         let Some(user) = self.subject.user().and_then(|id| self.facts.state.user(id)) else {
             return false;
         };
-        let typos = Typos::of(user.name.as_str());
         let newest_first = self.facts.sign_ins.iter().rev();
         let mut later = newest_first.take_while(|it| Some(it.time()) > last_request);
         let Some(typo) = later.find(|it| {
-            it.attempt.user.is_none() && !it.is_allowed() && typos.contains(&it.attempt.username)
+            it.attempt.user.is_none()
+                && !it.is_allowed()
+                && is_mistyped(user.name.as_str(), &it.attempt.username)
         }) else {
             return false;
         };

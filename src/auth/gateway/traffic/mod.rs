@@ -63,7 +63,7 @@ impl TrafficLog {
     pub(super) fn new(cluster: Cluster) -> Self {
         let now = clock::now();
         let record = Record {
-            table: TrafficTable::default(),
+            table: TrafficTable::new(now),
             since: now,
             confirmed: now,
             confirmed_steady: tokio::time::Instant::now(),
@@ -121,7 +121,7 @@ impl TrafficLog {
         record.follow_erasures(erasure_count);
         let is_set_back = record.confirmed.ms_since(now) > SETBACK_MS_MAX;
         if is_set_back {
-            record.table = TrafficTable::default();
+            record.table = TrafficTable::new(now);
         }
         if is_set_back
             || now.ms_since(record.confirmed) > LEAP_MS_MAX

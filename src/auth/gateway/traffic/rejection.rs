@@ -2,16 +2,16 @@
 //!
 //! Anybody can send a packet under a gateway's address, but nobody can keep the gateway's own requests from
 //! arriving that way. So drops count only while no authentic request comes, and only if they began when those
-//! ended.
+//! ended. They page somebody only if the authentic requests are overdue, which no packet can bring about.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use watchword_core::gateway::{GatewayFaultCause, RadiusGateway};
 use watchword_core::id::ClientId;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{MINUTE_MS, Timestamp};
 
-use super::report::{MINUTE_MS, QUARTER_MS, WINDOW_MS, minute_of, start_of};
+use super::report::{QUARTER_MS, WINDOW_MS, minute_of, start_of};
 use super::silence::{Certainty, SILENCE_MS_MIN, SUSPICIOUS, Silence};
 use super::{ClusterTraffic, DropRun, DroppedCaller, KnownGateway, Misconfiguration};
 
@@ -133,10 +133,11 @@ impl<'a> Rejections<'a> {
             };
             let evidence = match self.users_after(run, heard) {
                 0 => Certainty::None,
-                _ if is_missed => Certainty::Certain,
-                _ if !is_latest_there => Certainty::None,
-                USERS_MIN.. => Certainty::Certain,
-                _ => Certainty::Likely,
+                _ if silence.is_interruption() => Certainty::Certain,
+                // It is known not to work, and an older cause must not hide a newer one.
+                USERS_MIN.. if is_latest_there && known.fault.is_some() => Certainty::Certain,
+                _ if is_missed || is_latest_there => Certainty::Likely,
+                _ => Certainty::None,
             };
             Some(Rejection { run, cause, certainty: self.with_time(evidence, run, known, silence) })
         });

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use watchword_core::gateway::RadiusGateway;
 use watchword_core::id::ClientId;
 use watchword_core::node::NodeId;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{MINUTE_MS, Timestamp};
 
 use super::{DropRun, DroppedCaller};
 
@@ -16,9 +16,7 @@ use super::{DropRun, DroppedCaller};
 pub const TRAFFIC_MINUTES: u32 = 20;
 /// For how many quarters of an hour it remembers each gateway's activity.
 pub(super) const QUARTERS: usize = 16;
-pub(super) const MINUTE_MS: u64 = 60_000;
 pub(super) const QUARTER_MS: u64 = 15 * MINUTE_MS;
-pub(super) const HOUR_MS: u64 = 60 * MINUTE_MS;
 pub(super) const WINDOW_MS: u64 = TRAFFIC_MINUTES as u64 * MINUTE_MS;
 pub(super) const HORIZON_MS: u64 = QUARTERS as u64 * QUARTER_MS;
 /// See [`MinuteCounts::activity`].
@@ -33,6 +31,8 @@ pub struct TrafficReport {
     pub now: Timestamp,
     /// Since when it has served without a break.
     pub since: Timestamp,
+    /// Earlier requests are missing from the counts, as after a restart.
+    pub counted_since: Timestamp,
     /// The gateways that have sent requests in the last day.
     pub gateways: Vec<GatewayTraffic>,
     /// The packets without a reply.

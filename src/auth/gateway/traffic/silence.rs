@@ -7,20 +7,20 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use watchword_core::mutant::Mutant;
-use watchword_core::time::{DAY_MS, Timestamp};
+use watchword_core::time::{DAY_MS, HOUR_MS, MINUTE_MS, Timestamp};
 
-use super::report::{HOUR_MS, MINUTE_MS, QUARTER_MS, QUARTERS, minute_of, start_of};
+use super::report::{QUARTER_MS, QUARTERS, minute_of, start_of};
 use super::{ClusterTraffic, KnownGateway, MinuteCounts};
 
 /// From here on, `diagnose` names a gateway.
 pub(super) const SUSPICIOUS: f64 = 5.0;
 /// From here on, habits page somebody. Ten thousand gateways are tested all day.
 const CERTAIN: f64 = 16.0;
-/// The same for a new gateway, of which only the few busiest are tested.
-const CERTAIN_IF_NEW: f64 = 12.0;
+/// From here on, its recent pace does, if requests are dropped meanwhile. Only busy gateways get so far.
+const CERTAIN_WITH_DROPS: f64 = 12.0;
 /// No shorter silence is one.
 pub(super) const SILENCE_MS_MIN: u64 = 2 * MINUTE_MS;
-/// In how many of the recent minutes a new gateway must have been in use for its silence to page somebody.
+/// In how many of the recent minutes a gateway must have been in use for its pace to page somebody.
 const STEADY_MINUTES_MIN: usize = 8;
 /// The share of their usual activity from which the other gateways show a working day.
 const WORKING_DAY_SHARE: f64 = 0.6;
@@ -42,12 +42,12 @@ pub(super) struct Silence {
     pub(super) since: Timestamp,
     /// By its habits, if the others are at work or it has stopped suddenly.
     by_habits: f64,
-    /// By its share of the last minutes, if it has no habits yet.
+    /// By its share of the last minutes, in its first week. Closing time looks like that, so it pages nobody.
     by_share: f64,
-    /// Whether it was busy for longer than a job or a load test is.
-    was_steady: bool,
     /// By its own last minutes. Every evening looks like that, so it needs other evidence.
     by_pace: f64,
+    /// Whether it was busy for longer than a job or a load test is, and is not known to close now.
+    was_steady: bool,
 }
 
 /// What all gateways have done, to tell a failure from a holiday.
@@ -67,13 +67,18 @@ struct Activity {
 
 impl Silence {
     pub(super) fn certainty(&self) -> Certainty {
-        if self.by_habits >= CERTAIN || (self.was_steady && self.by_share >= CERTAIN_IF_NEW) {
+        if self.by_habits >= CERTAIN {
             Certainty::Certain
         } else if self.by_share >= SUSPICIOUS {
             Certainty::Likely
         } else {
             Certainty::None
         }
+    }
+
+    /// Whether the gateway has broken off steady traffic, for longer than chance explains.
+    pub(super) fn is_interruption(&self) -> bool {
+        self.was_steady && self.by_pace >= CERTAIN_WITH_DROPS
     }
 
     /// The highest measure.
@@ -124,9 +129,9 @@ impl<'a> Background<'a> {
         if let Some(last) = last {
             silence.by_habits = silence.by_habits.max(self.after_sudden_stop(known, last));
             silence.by_pace = self.at_recent_pace(known, last);
+            silence.was_steady = self.was_steady(known, last);
             if known.is_new(traffic.now) {
                 silence.by_share = self.at_recent_share(known, last).min(silence.by_pace);
-                silence.was_steady = self.was_steady(known, last);
             }
         }
         silence
@@ -200,7 +205,7 @@ impl<'a> Background<'a> {
     }
 
     /// Whether `known` was in use for half an hour before `last`, or all the time that it was watched. A gateway
-    /// that has closed at this hour on another day does not count.
+    /// that has closed at this hour on an earlier day does not count.
     fn was_steady(&self, known: &KnownGateway, last: Timestamp) -> bool {
         let Some(own) = self.traffic.gateways.get(&known.gateway) else { return false };
         let begin = known.since.max(known.watched_since(self.traffic));
@@ -209,8 +214,10 @@ impl<'a> Background<'a> {
             let time = self.traffic.now.minus_ms(days * DAY_MS);
             known.habits.at(time) == 0 && known.habits.at(time.minus_ms(HOUR_MS)) > 0
         };
+        // In its first week, today's hour is not learnt yet.
+        let first_day = u64::from(known.is_new(self.traffic.now));
         own.minutes.iter().filter(|it| it.heard > 0).count() >= STEADY_MINUTES_MIN
-            && !(1..7).any(has_closed)
+            && !(first_day..7).any(has_closed)
             && earlier.all(|time| time < begin || own.activity_at(time) > 0)
     }
 

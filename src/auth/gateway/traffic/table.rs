@@ -7,7 +7,7 @@ use smol_str::SmolStr;
 use watchword_core::gateway::RadiusGateway;
 use watchword_core::id::UserId;
 use watchword_core::node::NodeId;
-use watchword_core::time::{DAY_MS, Timestamp};
+use watchword_core::time::{DAY_MS, MINUTE_MS, Timestamp};
 
 use super::drops::Drops;
 use super::report::{first_of_last, minute_of};
@@ -40,9 +40,15 @@ pub struct TrafficTable {
     gateways: BTreeMap<RadiusGateway, GatewayTraffic>,
     drops: Drops,
     pruned_minute: u32,
+    started: Timestamp,
 }
 
 impl TrafficTable {
+    /// An empty table that counts from `now` on.
+    pub fn new(now: Timestamp) -> Self {
+        Self { started: now, ..Self::default() }
+    }
+
     /// Counts `event`. A result counts only for a gateway whose request was counted.
     pub fn note(&mut self, gateway: RadiusGateway, event: TrafficEvent, now: Timestamp) {
         use TrafficEvent::{Allowed, Continued, Denied, Heard, Unanswered, Unproven};
@@ -83,9 +89,11 @@ impl TrafficTable {
         self.prune(now);
         let mut gateways: Vec<_> = self.gateways.values().cloned().collect();
         let mut minutes = TRAFFIC_MINUTES;
+        let mut counted_since = self.started;
         while gateways.iter().map(|it| it.minutes.len()).sum::<usize>() > REPORTED_MINUTES_MAX {
             minutes -= 1;
             let first = first_of_last(minutes, now);
+            counted_since = counted_since.max(Timestamp(u64::from(first) * MINUTE_MS));
             for traffic in &mut gateways {
                 traffic.minutes.retain(|it| (first..=minute_of(now)).contains(&it.minute));
             }
@@ -94,6 +102,7 @@ impl TrafficTable {
             node,
             now,
             since,
+            counted_since,
             gateways,
             drops: self.drops.runs(),
             callers: self.drops.callers(),

@@ -157,7 +157,11 @@ fn coverage(listed: &GatewaysView) -> Listing {
         );
         let name = gateway.name.clone().unwrap_or_default();
         let secret = gateway.secret.map_or("", GatewaySecret::as_str).to_owned();
-        let status = if gateway.is_blocked { "blocked" } else { "allowed" }.to_owned();
+        let status = match &gateway.fault {
+            Some(fault) => format!("{} since {}", fault.code, fault.since),
+            None if gateway.is_blocked => "blocked".to_owned(),
+            None => "allowed".to_owned(),
+        };
         let first = [gateway.application.clone(), address];
         table.add_row(first.into_iter().chain(seen).chain([drill, name, secret, status]));
     }

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use smol_str::{SmolStr, format_smolstr};
 use watchword_admin_kit::gateway::application_name;
-use watchword_api::{AlertCode, AlertView, listed};
+use watchword_api::{AlertCode, AlertView, GatewayFaultView, listed};
 use watchword_auth::Judgement;
 use watchword_base::clock::rfc3339;
 use watchword_core::gateway::{GatewayFault, GatewayFaultCause, GatewayIdentity, RadiusGateway};
@@ -40,6 +40,15 @@ pub fn alerts(state: &State) -> Vec<AlertView> {
         Some(code(first.cause).about(subject, text))
     });
     alerts.collect()
+}
+
+/// The recorded fault of `gateway`. As in the alerts, a block hides it.
+pub(super) fn fault_of(state: &State, gateway: RadiusGateway) -> Option<GatewayFaultView> {
+    if state.blocks_address(gateway.address) {
+        return None;
+    }
+    let fault = state.gateways().coverage.fault(gateway)?;
+    Some(GatewayFaultView { code: code(fault.cause), since: rfc3339(fault.since) })
 }
 
 /// One sentence that says what is wrong with `gateways`. The details of `cause` are given only for a single one.

@@ -25,6 +25,7 @@ use watchword_core::time::Timestamp;
 
 use super::block::gateway_at;
 use super::drill::latest_result;
+use super::fault_alert::fault_of;
 use super::secret::{name_of, secret_of};
 use crate::Gateways;
 
@@ -197,6 +198,7 @@ fn view(
         name: name_of(state, gateway),
         secret: secret_of(state, gateway, now),
         is_blocked: state.blocks_address(gateway.address),
+        fault: fault_of(state, gateway),
         via: via.iter().map(IpAddr::to_string).collect(),
         reaches: reaches.filter(|&node| !state.nodes().is_removed(node)).collect(),
         is_shared: state.has_several_devices(gateway.client, gateway.address),

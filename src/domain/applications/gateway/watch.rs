@@ -17,12 +17,11 @@ use watchword_base::{clock, compiled_here};
 use watchword_core::command::{LearnGatewayHabits, RecordGatewayFaults};
 use watchword_core::gateway::{GatewayFault, RadiusGateway};
 use watchword_core::state::State;
-use watchword_core::time::{DAY_MS, Timestamp};
+use watchword_core::time::{HOUR_MS, Timestamp};
 
 use super::fault_alert::OpenAlerts;
 pub use super::fault_alert::describe;
 
-const HOUR_MS: u64 = DAY_MS / 24;
 /// How long a node may take for its report, besides the round trips.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Gateways in one entry.

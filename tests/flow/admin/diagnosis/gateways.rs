@@ -114,3 +114,29 @@ fn removed_address_and_removed_application_are_named_with_their_changes() {
         assert_tells(&view, "The application was removed at ");
     });
 }
+
+#[test]
+fn counts_since_a_restart_state_their_true_period() {
+    flow(async |at| {
+        let all = gateways(&at, 1).await;
+        at.pass(minutes(15)).await;
+        let totals = diagnose(&at).await.totals().expect("the totals");
+        assert!(totals.starts_with("RADIUS requests in the last 15 minutes: "), "{totals}");
+
+        at.restart().await;
+        assert_eq!(all[0].login("user0", PASSWORD).await, Accepted);
+        at.pass(Duration::from_secs(130)).await;
+        let mut view = diagnose(&at).await;
+        let counts = "1 allowed, 0 denied, 0 unanswered.";
+        assert_eq!(view.totals(), Some(format!("RADIUS requests in the last 3 minutes: {counts}")));
+
+        // Beside a node that has not restarted.
+        view.nodes[0].name = "east".to_owned();
+        view.nodes.push(api::NodeTraffic { minutes: None, ..view.nodes[0].clone() });
+        let expected = format!(
+            "RADIUS requests in the last 15 minutes: {counts} The counts of east cover only the \
+             last 3 minutes."
+        );
+        assert_eq!(view.totals(), Some(expected));
+    });
+}

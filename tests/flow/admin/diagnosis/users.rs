@@ -109,9 +109,10 @@ fn unknown_name_gets_its_near_misses() {
         assert_eq!(codes(&view), ["user_unknown"]);
         assert_tells(&view, "entered as \"anna.berg@other.example\"");
 
-        for typed in ["ana.berg", "corp/anna.berg"] {
+        for typed in ["ana.berg", "anna.breg", "anna_berg", "corp/anna.berg"] {
             assert_eq!(vpn.login("anna.berg", PASSWORD).await, Accepted);
             assert_eq!(vpn.login("somebody", PASSWORD).await, Rejected);
+            assert_eq!(vpn.login("anne.borg", PASSWORD).await, Rejected);
             assert_eq!(codes(&diagnose_user(&at, "anna.berg").await), NOTHING);
             assert_eq!(vpn.login(typed, PASSWORD).await, Rejected);
             assert_tells(&diagnose_user(&at, "anna.berg").await, &format!("\"{typed}\", which"));

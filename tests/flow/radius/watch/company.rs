@@ -159,6 +159,21 @@ impl Company {
         self.nodes[0].0.note_drop(request, name, Some(UserId([user; 16])), time);
     }
 
+    /// For `minutes`, such requests arrive from the addresses of these gateways. Returns the first pages.
+    pub(super) fn run_with_drops(&mut self, numbers: &[usize], minutes: u64) -> Vec<Judgement> {
+        for _ in 0..minutes {
+            for &number in numbers.iter().cycle().take(4 * numbers.len()) {
+                self.drop_from(self.gateways[number].gateway.address);
+            }
+            self.run_a_minute();
+            let pages = self.pages();
+            if !pages.is_empty() {
+                return pages;
+            }
+        }
+        Vec::new()
+    }
+
     pub(super) fn restart(&mut self, node: usize) {
         self.nodes[node] = (TrafficTable::default(), self.now());
     }
@@ -175,10 +190,15 @@ impl Company {
         self.traffic_of(2)
     }
 
+    /// The judgements that `diagnose` names.
+    pub(super) fn findings(&mut self) -> Vec<Judgement> {
+        let traffic = self.traffic();
+        judge_gateways(&self.gateways, &traffic)
+    }
+
     /// The judgements that page somebody.
     pub(super) fn pages(&mut self) -> Vec<Judgement> {
-        let traffic = self.traffic();
-        let mut all = judge_gateways(&self.gateways, &traffic);
+        let mut all = self.findings();
         all.retain(|it| it.is_certain);
         all
     }

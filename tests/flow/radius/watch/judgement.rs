@@ -109,12 +109,17 @@ fn only_gateway_that_stops_suddenly_pages() {
 }
 
 #[test]
-fn busy_gateway_pages_on_its_first_day() {
-    let mut company = Company::new(7, &HOSPITAL);
-    company.run_until(11 * HOUR);
-    company.cut_off = vec![0];
-    let (_, pages) = company.run_to_page(10).expect("a page");
-    assert_eq!(silent(&company, &pages), [0]);
+fn busy_gateway_that_closes_in_its_first_week_is_named_and_pages_nobody() {
+    // The first day, an early end on a later one, and the first weekend.
+    for (seed, closing) in [(7, 11 * HOUR), (12, 2 * DAY + 14 * HOUR), (13, 5 * DAY)] {
+        let mut company = Company::new(seed, &[Constant(8.0), Constant(8.0), Probe]);
+        company.run_until(closing);
+        company.cut_off = vec![0];
+        assert_eq!(company.run_to_page(8), None, "seed {seed}");
+        let findings = company.findings();
+        assert_eq!(silent(&company, &findings), [0], "seed {seed}");
+        assert_eq!(company.run_to_page(3 * HOUR), None, "seed {seed}");
+    }
 }
 
 #[test]
@@ -138,7 +143,42 @@ fn forged_requests_with_real_names_page_nobody_while_the_gateway_works() {
 }
 
 #[test]
-fn rarely_used_switch_with_a_wrong_secret_pages_although_strangers_flood_the_tables() {
+fn bursts_of_forged_requests_page_nobody_at_idle_or_busy_gateways() {
+    let mut company = Company::new(14, &HOSPITAL);
+    let all = Vec::from_iter(0..HOSPITAL.len());
+    while company.minute < 10 * DAY {
+        let length = company.random.u64(3..15);
+        assert_eq!(company.run_with_drops(&all, length), [], "minute {}", company.minute);
+        let pause = company.random.u64(3..60);
+        company.run_until(company.minute + pause);
+    }
+}
+
+#[test]
+fn forged_requests_from_the_usual_closing_time_on_page_nobody() {
+    let mut company = Company::new(15, &[Shop(8.0), Office(8.0)]);
+    for day in 1..12 {
+        company.run_until(day * DAY + 17 * HOUR);
+        assert_eq!(company.run_with_drops(&[0], 30), [], "day {day}");
+    }
+}
+
+#[test]
+fn concentrator_with_a_wrong_secret_pages_within_minutes_from_its_first_day_on() {
+    for (seed, day) in [(16, 0), (17, 0), (18, 3), (19, 8), (20, 15)] {
+        let mut company = Company::new(seed, &HOSPITAL);
+        let start = company.random.u64(9 * HOUR..15 * HOUR);
+        company.run_until(day * DAY + start);
+        let victim = company.random.usize(..2);
+        company.cut_off = vec![victim];
+        let pages = company.run_with_drops(&[victim], 6);
+        let pages: Vec<_> = pages.iter().map(|it| (it.gateway, it.cause)).collect();
+        assert_eq!(pages, [(company.gateways[victim].gateway, WrongSecret)], "seed {seed}");
+    }
+}
+
+#[test]
+fn rarely_used_switch_with_a_wrong_secret_is_named_although_strangers_flood_the_tables() {
     let mut company = settled(10, &HOSPITAL, 3 * HOUR);
     let switch = company.gateways[5].gateway;
     company.cut_off = vec![5];
@@ -151,8 +191,9 @@ fn rarely_used_switch_with_a_wrong_secret_pages_although_strangers_flood_the_tab
         company.drop_from(switch.address);
         company.run_a_minute();
     }
-    let pages: Vec<_> = company.pages().iter().map(|it| (it.gateway, it.cause)).collect();
-    assert_eq!(pages, [(switch, WrongSecret)]);
+    let named: Vec<_> = company.findings().iter().map(|it| (it.gateway, it.cause)).collect();
+    assert_eq!(named, [(switch, WrongSecret)]);
+    assert_eq!(company.pages(), []);
     let traffic = company.traffic();
     assert!(traffic.drops.len() < 200 && traffic.callers.len() < 200);
 }

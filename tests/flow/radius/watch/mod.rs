@@ -8,14 +8,19 @@ use std::time::Duration;
 use watchword_admin::BackgroundTask;
 use watchword_api::{self as api, AlertCode, AlertView};
 use watchword_auth::TrafficReport;
+use watchword_base::clock;
 use watchword_core::client::Requirement;
+use watchword_core::command::LearnGatewayHabits;
 use watchword_radius::attribute::AttributeType;
 
 use crate::harness::{
-    MailServer, Nas, Outcome as _, Question, Rejected, SECRET, Scene, flow, flow_of_three, minutes,
+    MailServer, Nas, Outcome as _, Question, Rejected, SECRET, Scene, assert_says, flow,
+    flow_of_three, minutes,
 };
 
 const USERS: [&str; 4] = ["ann", "bob", "cy", "di"];
+/// After so many minutes of traffic, a gateway is missed if its requests are dropped.
+const BUSY_MINUTES: u32 = 11;
 const WRONG_SECRET: &str = "another-secret-that-is-long-enough";
 
 /// A concentrator, and how it sends.
@@ -106,6 +111,29 @@ async fn faults(at: &Scene) -> Vec<AlertView> {
     alerts
 }
 
+/// The addresses that the gateway list shows with a fault.
+async fn listed_faults(at: &Scene) -> Vec<(String, AlertCode)> {
+    let listed = at.perform(api::ListGateways { query: Default::default() }).await.done();
+    listed.gateways.into_iter().filter_map(|it| Some((it.address, it.fault?.code))).collect()
+}
+
+async fn is_diagnosed(at: &Scene, gateway: &Concentrator, code: api::CauseCode) -> bool {
+    let diagnosis = at.perform_on_host(api::Diagnose { query: Default::default() }).await.done();
+    diagnosis.causes.iter().any(|it| it.code == code && it.subject == gateway.nas.address())
+}
+
+/// Gives all gateways the habits that some busy weeks would, for the hours around now.
+async fn make_usually_busy(at: &Scene) {
+    const HOUR_MS: u64 = 60 * 60_000;
+    let first = at.run(async |_| clock::now()).await.minus_ms(HOUR_MS);
+    let levels: Vec<_> =
+        at.look(|state| state.gateways().coverage.all().map(|it| (it, 200)).collect());
+    for later in 0..4 {
+        let hour = first.plus_ms(later * HOUR_MS);
+        at.propose(LearnGatewayHabits { hour, levels: levels.clone(), moved: Vec::new() }).await;
+    }
+}
+
 /// The only alert has `code`, says `words`, and was emailed.
 async fn assert_paged(at: &Scene, server: &MailServer, code: AlertCode, words: &str) {
     let alerts = faults(at).await;
@@ -125,7 +153,7 @@ async fn report(at: &Scene) -> TrafficReport {
 fn wrong_secret_pages_until_it_is_fixed_also_through_a_restart() {
     flow(async |at| {
         let ([east, west], server) = vpn(&at).await;
-        run(&at, 1, &[&east, &west]).await;
+        run(&at, BUSY_MINUTES, &[&east, &west]).await;
         run(&at, 3, &[&east, &west.with_wrong_secret()]).await;
         let words = format!(
             "Gateway west ({}) of application \"vpn\" uses a wrong shared secret.",
@@ -138,8 +166,11 @@ fn wrong_secret_pages_until_it_is_fixed_also_through_a_restart() {
         at.pass(minutes(8 * 60)).await;
         run(&at, 1, &[&east]).await;
         assert_eq!(faults(&at).await.len(), 1);
+        let listed = (west.nas.address().to_owned(), AlertCode::GatewaySecretMismatch);
+        assert_eq!(listed_faults(&at).await, [listed]);
         run(&at, 1, &[&east, &west]).await;
         assert_eq!(faults(&at).await, []);
+        assert_eq!(listed_faults(&at).await, []);
         at.wait(Duration::from_secs(45)).await;
         assert!(server.mails().iter().any(|it| it.contains(&format!("Resolved: {words}"))));
     });
@@ -150,7 +181,7 @@ fn wrong_secret_without_message_authenticator_pages() {
     flow(async |at| {
         let ([east, west], server) = vpn(&at).await;
         require_signatures(&at, Requirement::No).await;
-        run(&at, 1, &[&east, &west]).await;
+        run(&at, BUSY_MINUTES, &[&east, &west]).await;
         run(&at, 3, &[&east, &west.unsigned()]).await;
         assert_eq!(faults(&at).await, []);
         run(&at, 3, &[&east, &west.unsigned().with_wrong_secret()]).await;
@@ -163,7 +194,7 @@ fn newer_cause_at_the_same_address_pages_again() {
     flow(async |at| {
         let ([east, west], server) = vpn(&at).await;
         require_signatures(&at, Requirement::Yes).await;
-        run(&at, 1, &[&east, &west]).await;
+        run(&at, BUSY_MINUTES, &[&east, &west]).await;
         run(&at, 3, &[&east, &west.with_wrong_secret()]).await;
         assert_paged(&at, &server, AlertCode::GatewaySecretMismatch, "wrong shared secret").await;
         run(&at, 3, &[&east, &west.unsigned()]).await;
@@ -180,7 +211,7 @@ fn new_address_pages_until_it_is_added_and_the_old_one_is_not_missed() {
     flow(async |at| {
         let ([east, west], server) = vpn(&at).await;
         let moved = Concentrator { nas: Nas::start(&at, "elsewhere").await, ..west.clone() };
-        run(&at, 11, &[&east, &west]).await;
+        run(&at, BUSY_MINUTES, &[&east, &west]).await;
         run(&at, 3, &[&east, &moved]).await;
         let words = format!("now sends from {}", moved.nas.address());
         assert_paged(&at, &server, AlertCode::GatewayAddressChanged, &words).await;
@@ -196,15 +227,32 @@ fn new_address_pages_until_it_is_added_and_the_old_one_is_not_missed() {
 }
 
 #[test]
+fn silence_without_habits_is_diagnosed_and_pages_nobody() {
+    flow(async |at| {
+        let ([east, west], _server) = vpn(&at).await;
+        run(&at, BUSY_MINUTES, &[&east, &west]).await;
+        run(&at, 7, &[&east]).await;
+        assert_eq!(faults(&at).await, []);
+        assert!(is_diagnosed(&at, &west, api::CauseCode::GatewaySilent).await);
+    });
+}
+
+#[test]
 fn silence_pages_until_the_gateway_is_blocked() {
     flow(async |at| {
         let ([east, west], server) = vpn(&at).await;
-        run(&at, 11, &[&east, &west]).await;
-        run(&at, 7, &[&east]).await;
+        run(&at, 31, &[&east, &west]).await;
+        make_usually_busy(&at).await;
+        run(&at, 10, &[&east]).await;
         assert_paged(&at, &server, AlertCode::GatewaySilent, "has stopped sending").await;
         let application = "vpn".to_owned();
         let address = west.nas.address().to_owned();
+        assert_eq!(listed_faults(&at).await, [(address.clone(), AlertCode::GatewaySilent)]);
+        let mut tab = at.console("owen", "owner", &[]).await;
+        tab.open("/nodes/gateways?application=vpn").await;
+        assert_says(&tab, "Gateway silent");
         at.perform(api::BlockGateway { application, address }).await.done();
+        assert_eq!(listed_faults(&at).await, []);
         run(&at, 1, &[&east]).await;
         assert_eq!(faults(&at).await, []);
         assert_eq!(at.look(|state| state.gateways().coverage.faults().count()), 0);
@@ -219,10 +267,11 @@ fn gateways_that_fail_together_share_an_alert_and_a_later_one_gets_its_own() {
         let addresses = [&east, &west, &north].map(|it| it.nas.address().to_owned());
         edit(&at, api::RadiusChange { addresses: Some(addresses.into()), ..Default::default() })
             .await;
-        run(&at, 1, &[&east, &west, &north]).await;
+        run(&at, BUSY_MINUTES, &[&east, &west, &north]).await;
         run(&at, 3, &[&east.with_wrong_secret(), &west.with_wrong_secret(), &north]).await;
         assert_paged(&at, &server, AlertCode::GatewaySecretMismatch, "2 gateways of").await;
         at.pass(minutes(30)).await;
+        run(&at, BUSY_MINUTES, &[&north]).await;
         run(&at, 3, &[&north.with_wrong_secret()]).await;
         assert_eq!(faults(&at).await.len(), 2);
     });
@@ -238,12 +287,14 @@ fn strangers_page_nobody() {
         run(&at, 4, &[&east, &west, &west.with_wrong_secret(), &stranger]).await;
         assert_eq!(faults(&at).await, []);
 
-        // Nor does a stranger who knows no username, while the gateways are idle.
+        // Nor while the gateways are idle, with guessed usernames or with real ones.
         at.pass(minutes(60)).await;
         for _ in 0..4 {
             ["root", "admin", "test"].iter().for_each(|name| west.with_wrong_secret().send(name));
             run(&at, 1, &[&stranger]).await;
         }
+        run(&at, 6, &[&west.with_wrong_secret()]).await;
+        assert!(is_diagnosed(&at, &west, api::CauseCode::GatewayWrongSecret).await);
         assert_eq!(at.look(|state| state.gateways().coverage.faults().count()), 0);
     });
 }
@@ -276,7 +327,7 @@ fn failover_to_another_node_is_no_silence_and_the_leader_pages_by_itself() {
     flow_of_three(async |at| {
         at.lead().await;
         let ([east, west], server) = vpn(&at).await;
-        run(&at, 11, &[&east, &west]).await;
+        run(&at, BUSY_MINUTES, &[&east, &west]).await;
         run(&at, 7, &[&east, &west.at(2)]).await;
         assert_eq!(faults(&at).await, []);
 

@@ -15,12 +15,12 @@ use crate::years::check::gateways::{Watch, record_gateways};
 use crate::years::company::Company;
 use crate::years::model::WAREHOUSE;
 
-const SCANNER: &str = "scanner";
+pub(super) const SCANNER: &str = "scanner";
 const PASSWORD: &str = "pallet jack forty";
 /// The shift lasts from 18:00 to 21:00. Seven scanners sign in every five minutes.
 const START_MS: u64 = 18 * HOUR_MS + 20_000;
 const ROUNDS: u32 = 36;
-const SCANNERS: usize = 7;
+pub(super) const SCANNERS: usize = 7;
 /// The switch is cut off at 18:15.
 const ROUNDS_BEFORE_CUT: u32 = 4;
 /// The node has learnt the habits after this many shifts.
@@ -90,7 +90,7 @@ async fn work(company: &mut Company, switch: &Nas, watch: &mut Watch, rounds: u3
     Ok(())
 }
 
-async fn sign_in(company: &mut Company, switch: &Nas, count: usize) -> Result<()> {
+pub(super) async fn sign_in(company: &mut Company, switch: &Nas, count: usize) -> Result<()> {
     let questions: Vec<_> = (0..count).map(|_| Question::login(SCANNER, PASSWORD)).collect();
     for answer in switch.ask_all(&questions).await {
         ensure!(answer.code == Accepted, "a scanner is denied: {}", company.at.last_reason().await);
@@ -100,7 +100,7 @@ async fn sign_in(company: &mut Company, switch: &Nas, count: usize) -> Result<()
 }
 
 /// The first call adds the switch and the scanners' account.
-async fn switch(company: &mut Company) -> Result<Nas> {
+pub(super) async fn switch(company: &mut Company) -> Result<Nas> {
     if let Some(switch) = &company.switch {
         return Ok(switch.clone());
     }

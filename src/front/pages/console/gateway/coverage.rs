@@ -84,13 +84,14 @@ fn overview_card(listed: &GatewaysView) -> Card {
         .with_all(more)
 }
 
-/// The gateways of one application: the blocked ones first, then those without the current secret, then those
-/// that reach the fewest sites.
+/// The gateways of one application: the failing and blocked ones first, then those without the current secret,
+/// then those that reach the fewest sites.
 fn application_card(cx: &ConsoleRequest, name: &str, mut listed: GatewaysView) -> Card {
     let domains = &listed.domains;
     listed.gateways.sort_by_cached_key(|gateway| {
         let reached = domains.iter().filter(|it| gateway.can_reach(it)).count();
-        (!gateway.is_blocked, gateway.secret == Some(GatewaySecret::Current), reached)
+        let is_working = gateway.fault.is_none() && !gateway.is_blocked;
+        (is_working, gateway.secret == Some(GatewaySecret::Current), reached)
     });
     let rows =
         listed.gateways.iter().take(ROWS_MAX).map(|gateway| {
@@ -135,7 +136,7 @@ fn actions(cx: &ConsoleRequest, gateway: &GatewayView) -> Cell {
 
 fn table(domains: &[FaultDomain], last: Option<&str>, rows: Vec<Vec<Cell>>) -> Table {
     let names = domains.iter().map(|domain| domain.name.as_str());
-    let columns: Vec<_> = ["Gateway", "Shared secret"]
+    let columns: Vec<_> = ["Gateway", "Alert", "Shared secret"]
         .into_iter()
         .chain(names)
         .chain(["Last drill"])
@@ -164,7 +165,7 @@ fn row(gateway: &GatewayView, domains: &[FaultDomain]) -> Vec<Cell> {
         }
         None => Cell::pill(if has_second { Tone::Plain } else { Tone::Warn }, "Never").labelled(),
     });
-    [name, secret.labelled()]
+    [name, fault_cell(gateway), secret.labelled()]
         .into_iter()
         .chain(seen)
         .chain([gateway
@@ -203,7 +204,20 @@ fn summary_row(application: &str, gateways: &[GatewayView], domains: &[FaultDoma
         counts.next().map_or_else(no_drill, |(tone, text)| Cell::pill(tone, &text).labelled());
     let others = counts.map(|(_, text)| text).collect::<Vec<_>>().join(", ");
     let secrets = secret_summary(gateways).labelled();
-    [name, secrets].into_iter().chain(seen).chain([worst.note(others)]).collect()
+    let faults = match gateways.iter().filter(|it| it.fault.is_some()).count() {
+        0 => Cell::text(""),
+        failing => {
+            Cell::pill(Tone::Bad, &format!("{} failing", hosts(failing))).to(page_of(application))
+        }
+    };
+    [name, faults, secrets].into_iter().chain(seen).chain([worst.note(others)]).collect()
+}
+
+fn fault_cell(gateway: &GatewayView) -> Cell {
+    match &gateway.fault {
+        Some(fault) => Cell::pill(Tone::Bad, fault.code.title()),
+        None => Cell::text(""),
+    }
 }
 
 /// The most worrying secret among `gateways`, and whether some are blocked.
