@@ -192,14 +192,16 @@ impl DirectoryAccess {
                 encode(&Ok(self.clone().probed_report(directory).await))
             }
             Ok(Request::Perform { id, directory, revision, operation }) => {
-                if operation.has_password() && !self.seen.insert(id) {
+                let has_password = operation.has_password();
+                let work = Box::pin(self.clone().help_with(directory, revision, operation));
+                if !has_password {
+                    return work.await.to_vec();
+                }
+                let Some(answer) = self.seen.answer(id, work) else {
                     let lost = Failure::lost("the connection broke".to_owned());
                     return refusal(Failure { has_lost_password: true, ..lost });
-                }
-                match self.tracker_to_help(directory, revision).await {
-                    Ok(tracker) => self.perform(&tracker, &operation).await,
-                    Err(reason) => refusal(Failure::declined(reason)),
-                }
+                };
+                answer.await.to_vec()
             }
             Ok(Request::FetchUser(typed)) => {
                 if let Some(fetch) = fetch {
@@ -210,6 +212,20 @@ impl DirectoryAccess {
             Ok(Request::Tunnel(tunnel, request)) => encode(&self.serve_exit(tunnel, request).await),
             Err(error) => refusal(Failure::declined(chain(&error))),
         }
+    }
+
+    /// The encoded answer to `operation`.
+    async fn help_with(
+        self: Arc<Self>,
+        directory: DirectoryId,
+        revision: u64,
+        operation: Operation,
+    ) -> Zeroizing<Vec<u8>> {
+        let answer = match self.tracker_to_help(directory, revision).await {
+            Ok(tracker) => self.perform(&tracker, &operation).await,
+            Err(reason) => refusal(Failure::declined(reason)),
+        };
+        Zeroizing::new(answer)
     }
 
     /// The tracker of the directory, if this node has the revision that the sign-in's record will name.

@@ -33,6 +33,7 @@ mod tests;
 
 use std::sync::{Arc, Mutex};
 
+use futures::future::join;
 use ldap3::dn_escape;
 use smol_str::SmolStr;
 use tokio::sync::{OnceCell, Semaphore};
@@ -212,10 +213,7 @@ impl LdapDirectory {
     /// Returns the rules by which the directory locks accounts, if the account that searches for
     /// users may read them.
     pub(super) async fn lockouts(&self) -> Result<Vec<Lockout>, DirectoryError> {
-        let account = match &self.bind {
-            Bind::Search(search) => self.account(search),
-            Bind::Template(_) => None,
-        };
+        let account = self.search_account();
         let servers = self.servers().await;
         self.first_answer(&servers, |server| server.lockouts(account)).await
     }
@@ -235,6 +233,14 @@ impl LdapDirectory {
     fn account<'a>(&'a self, search: &'a Search) -> Option<(&'a str, &'a str)> {
         let account = search.account.as_ref().map(|(name, _)| &**name);
         account.zip(self.password.as_ref().map(|password| password.as_str()))
+    }
+
+    /// The same, if the settings name a search.
+    fn search_account(&self) -> Option<(&str, &str)> {
+        match &self.bind {
+            Bind::Search(search) => self.account(search),
+            Bind::Template(_) => None,
+        }
     }
 
     /// Asks every server, until one refuses the password.
@@ -280,12 +286,15 @@ impl LdapDirectory {
                 None => return unknown,
             },
             Bind::Search(search) => {
-                match self.find(server, search, (user, entry), is_stranger).await? {
+                let finding = self.find(server, search, (user, entry), is_stranger);
+                let (found, ()) = join(finding, server.test_idle_connection()).await;
+                match found? {
                     Some(found) => found,
                     None => return unknown,
                 }
             }
         };
+        server.test_recovery(self.search_account()).await?;
         let asks_name = is_stranger && names.is_empty();
         let (result, told) = server.bind(&name, password, asks_name).await?;
         names.extend(told);

@@ -1,7 +1,7 @@
 //! One LDAP server of a directory: its connections, and whether it answers.
 //!
 //! A password is sent only once, so it must not go to a server that is down, or into an idle connection that a
-//! firewall has silently forgotten. Unless both have just answered, a harmless search comes first.
+//! firewall has silently forgotten. Unless its connection has just answered, a harmless search comes first.
 
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -33,9 +33,10 @@ use crate::failover::{FailoverServer, ServerHealth, TimeoutCause, wait};
 
 /// The most idle connections that are kept after a peak.
 const IDLE_MAX: usize = 64;
-/// How long a connection counts as alive after an answer.
-const ALIVE: Duration = Duration::from_secs(5);
-/// How long a server counts as up after an answer. Under load, no bind needs a search to find that out.
+/// How long the others are kept.
+const SURPLUS_LIFETIME: Duration = Duration::from_secs(5);
+/// How long a server or a connection counts as up after an answer. Under load, no bind needs a search to find
+/// that out.
 const UP_MS: u64 = 100;
 /// Entries on one page: half of what Active Directory allows.
 pub(super) const PAGE_ENTRIES: i32 = 500;
@@ -71,6 +72,12 @@ struct IdleConnection {
     ldap: Channel,
     /// When the last answer came.
     answered: Instant,
+}
+
+impl IdleConnection {
+    fn has_just_answered(&self) -> bool {
+        !self.ldap.is_closed() && self.answered.elapsed() < Duration::from_millis(UP_MS)
+    }
 }
 
 impl fmt::Display for Server {
@@ -120,11 +127,32 @@ impl Server {
         asks_name: bool,
     ) -> Result<(LdapResult, Vec<SmolStr>), ServerError> {
         let ldap = match self.reused().await {
-            Some(ldap) => ldap,
+            Some(idle) => idle.ldap,
             None => self.answering_channel().await?,
         };
         let answered = self.password_checked(ldap.bind(name, password)).await?;
         self.told(ldap, answered, asks_name.then_some(name)).await
+    }
+
+    /// Tests the connection that the next bind will take. Next to the search for the user, that costs no time.
+    pub(super) async fn test_idle_connection(&self) {
+        if let Some(idle) = self.reused().await {
+            self.idle().push(idle);
+        }
+    }
+
+    /// Fails if a server that has stopped answering sign-ins still answers no bind, be it of `account` or
+    /// anonymous. It may answer searches all the same, and each user's password would be lost there.
+    pub(super) async fn test_recovery(
+        &self,
+        account: Option<(&str, &str)>,
+    ) -> Result<(), ServerError> {
+        if self.health.answers_logins() {
+            return Ok(());
+        }
+        let (name, password) = account.unwrap_or_default();
+        let ldap = self.channel_as(None).await?;
+        self.answered(ldap.bind(name, password)).await.map(drop)
     }
 
     /// Opens a connection to a server that answers. One that hangs still accepts connections.
@@ -143,11 +171,13 @@ impl Server {
 
     /// Returns an idle connection that is still alive. If the first one is dead, all are dropped:
     /// they have the same route.
-    async fn reused(&self) -> Option<Channel> {
-        let IdleConnection { ldap, answered } = self.idle().pop()?;
-        let is_alive = answered.elapsed() < ALIVE && self.has_just_answered();
-        if !ldap.is_closed() && (is_alive || self.answers(&ldap).await) {
-            return Some(ldap);
+    async fn reused(&self) -> Option<IdleConnection> {
+        let idle = self.idle().pop()?;
+        if idle.has_just_answered() {
+            return Some(idle);
+        }
+        if self.answers(&idle.ldap).await {
+            return Some(IdleConnection { ldap: idle.ldap, answered: tokio::time::Instant::now() });
         }
         self.idle().clear();
         None
@@ -240,7 +270,7 @@ impl Server {
         let mut idle = self.idle();
         // During a peak, each closed connection would soon cost another TLS handshake.
         let surplus = idle.iter().take((idle.len() + 1).saturating_sub(IDLE_MAX));
-        let unused = surplus.take_while(|it| it.answered.elapsed() >= ALIVE).count();
+        let unused = surplus.take_while(|it| it.answered.elapsed() >= SURPLUS_LIFETIME).count();
         idle.drain(..unused);
         idle.push(IdleConnection { ldap, answered: tokio::time::Instant::now() });
         Ok((bound, names))
@@ -532,7 +562,7 @@ mod tests {
         let bind = || server.bind("jo", "a password", false);
         futures::future::try_join_all((0..IDLE_MAX + 10).map(|_| bind())).await.expect("bound");
         assert!(server.idle().len() > IDLE_MAX);
-        server.idle().iter_mut().for_each(|idle| idle.answered -= ALIVE);
+        server.idle().iter_mut().for_each(|idle| idle.answered -= SURPLUS_LIFETIME);
         bind().await.expect("bound");
         assert_eq!(server.idle().len(), IDLE_MAX);
     }
@@ -551,7 +581,7 @@ mod tests {
         assert_eq!(bind("one").await.ok(), Some(0));
         assert_eq!(bind("two").await.ok(), Some(0));
         FORGOTTEN.store(true, Ordering::Relaxed);
-        server.idle().iter_mut().for_each(|idle| idle.answered -= ALIVE);
+        server.idle().iter_mut().for_each(|idle| idle.answered -= Duration::from_millis(UP_MS));
         assert_eq!(bind("three").await.ok(), Some(0));
         let bound = |connection, name: &str| (connection, Question::Bind(name.to_owned()));
         let asked = stand_in.asked();

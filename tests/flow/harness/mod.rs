@@ -42,7 +42,7 @@ pub(crate) use scene::Scene;
 pub(crate) use server::company::ReadFault;
 pub(crate) use server::disconnect::DisconnectReply;
 pub(crate) use server::external_services::ProviderLog;
-pub(crate) use server::ldap::{LdapDirectory, LdapMood, password as ldap_password};
+pub(crate) use server::ldap::{LdapDirectory, LdapMood, Staleness, password as ldap_password};
 pub(crate) use server::logout::LogoutEndpoint;
 pub(crate) use server::mail::{MailServer, Treatment};
 pub(crate) use user::User;

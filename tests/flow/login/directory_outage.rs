@@ -15,7 +15,7 @@ use watchword_sim::peer::directory::CORP;
 use crate::harness::chap::{question, response};
 use crate::harness::{
     Accepted, Asked, LdapDirectory, LdapMood, Nas, Outcome as _, Placement, Question, Rejected,
-    Scene, flow_of, flow_of_three, flow_of_three_at_level, ldap_password, seeds, text,
+    Scene, Sent, flow_of, flow_of_three, flow_of_three_at_level, ldap_password, seeds, text,
 };
 
 /// Far less than a directory's time-out.
@@ -152,21 +152,50 @@ fn password_that_the_directory_may_have_is_not_passed_on() {
     });
 }
 
+/// Signs in through a helper, and returns once the directory has the password `typed`, with that helper.
+async fn send_through_helper(
+    at: &Scene,
+    vpn: &Nas,
+    directory: &LdapDirectory,
+    typed: &str,
+) -> (Sent, Scene) {
+    directory.drop_packets(0);
+    assert_eq!(sign_in_within(vpn, seconds(5)).await, Some(Accepted));
+    directory.set_mood(LdapMood::Slow(Duration::from_millis(800)));
+    let before = directory.senders_of(typed).len();
+    let sent = vpn.send(&Question::login("jo", typed));
+    while directory.senders_of(typed).len() == before {
+        at.wait(Duration::from_millis(10)).await;
+    }
+    (sent, at.node(directory.senders_of(typed)[before]))
+}
+
 #[test]
-fn request_that_arrives_twice_at_the_helper_reaches_the_directory_once() {
+fn request_that_arrives_twice_at_the_helper_is_checked_once_and_gets_its_answer() {
+    for (typed, code) in [("a guess".to_owned(), Rejected), (ldap_password("jo"), Accepted)] {
+        flow_of_three(async move |at| {
+            let (vpn, directory) = company(&at, 1).await;
+            let (sent, helper) = send_through_helper(&at, &vpn, &directory, &typed).await;
+            let checks = directory.senders_of(&typed).len();
+            at.break_connections_to(&helper).await;
+            assert_eq!(vpn.ask_again(&sent).await.code, code);
+            assert_ne!(at.last_reason().await, Reason::DirectoryUnavailable.to_string());
+            assert_eq!(directory.senders_of(&typed).len(), checks);
+        });
+    }
+}
+
+#[test]
+fn sign_in_whose_helper_dies_succeeds_with_a_second_check() {
     flow_of_three(async |at| {
         let (vpn, directory) = company(&at, 1).await;
-        directory.drop_packets(0);
-        assert_eq!(sign_in_within(&vpn, seconds(5)).await, Some(Accepted));
-        let helper = at.node(directory.senders_of(&ldap_password("jo"))[0]);
-        directory.set_mood(LdapMood::Slow(Duration::from_millis(800)));
-        let sent = vpn.send(&Question::login("jo", "a guess"));
-        while directory.senders_of("a guess").is_empty() {
-            at.wait(Duration::from_millis(10)).await;
-        }
-        at.break_connections_to(&helper).await;
-        assert_eq!(vpn.ask_again(&sent).await.code, Rejected);
-        assert_eq!(directory.senders_of("a guess").len(), 1);
+        let right = ldap_password("jo");
+        let (sent, helper) = send_through_helper(&at, &vpn, &directory, &right).await;
+        let checks = directory.senders_of(&right).len();
+        helper.kill().await;
+        directory.set_mood(LdapMood::Well);
+        assert_eq!(vpn.ask_again(&sent).await.code, Accepted);
+        assert!(directory.senders_of(&right).len() > checks);
     });
 }
 

@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use watchword_base::connect::Wire;
 use watchword_base::{clock, compiled_here};
 use watchword_core::client::LookupAccount;
-use watchword_core::directory::{Bind, Directory};
+use watchword_core::directory::Directory;
 use watchword_core::id::DirectoryId;
 use watchword_core::sync::DirectoryPreset;
 
@@ -178,11 +178,7 @@ impl LdapDirectory {
 
     /// Whether `server` describes itself as a domain controller.
     pub(super) async fn names_a_domain(&self, server: &Server) -> Result<bool, ServerError> {
-        let account = match &self.bind {
-            Bind::Search(search) => self.account(search),
-            Bind::Template(_) => None,
-        };
-        match server.read("", account, &[name::CONFIGURATION]).await {
+        match server.read("", self.search_account(), &[name::CONFIGURATION]).await {
             Ok(root) => {
                 Ok(root.is_some_and(|it| person::first(&it, name::CONFIGURATION).is_some()))
             }

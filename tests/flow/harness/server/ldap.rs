@@ -44,6 +44,15 @@ pub(crate) enum LdapMood {
     Down,
 }
 
+/// What happens to the next request on a stale connection. No server gets it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Staleness {
+    /// The connection is closed.
+    Closes,
+    /// A firewall drops it without any error.
+    Drops,
+}
+
 /// The directory, with what it has received.
 #[derive(Clone)]
 pub(crate) struct LdapDirectory(Rc<Servers>);
@@ -63,6 +72,10 @@ struct Servers {
     nodes: Vec<String>,
     /// The nodes to which a server shows a handshake that they do not trust.
     intercepted: RefCell<Vec<usize>>,
+    /// The connections whose last user's bind is among this many first ones are stale.
+    stale: Cell<Option<(usize, Staleness)>>,
+    /// The number of the server that answers searches, but no binds.
+    stuck: Cell<Option<usize>>,
 }
 
 /// The password of the user `name`. The account `disabled` is disabled.
@@ -94,12 +107,14 @@ impl Scene {
             accepted: RefCell::default(),
             nodes: self.world.hosts.iter().map(|host| host.name.clone()).collect(),
             intercepted: RefCell::default(),
+            stale: Cell::default(),
+            stuck: Cell::default(),
         }));
         let trusted = TlsAcceptor::from(self.world.setup.tls_config().expect("a certificate"));
-        for host in hosts {
+        for (server, host) in hosts.into_iter().enumerate() {
             let directory = directory.clone();
             let trusted = trusted.clone();
-            let run = move || directory.clone().listen(trusted.clone());
+            let run = move || directory.clone().listen(server, trusted.clone());
             self.drive(move |sim| sim.host(host, run)).await;
         }
         directory
@@ -140,13 +155,23 @@ impl LdapDirectory {
         self.0.intercepted.borrow_mut().push(node);
     }
 
+    /// Makes the open connections stale on which a user has bound. Those for searches keep working.
+    pub(crate) fn make_stale(&self, staleness: Staleness) {
+        self.0.stale.set(Some((self.0.binds.borrow().len(), staleness)));
+    }
+
+    /// From now on, only this server leaves binds unanswered.
+    pub(crate) fn set_stuck(&self, server: Option<usize>) {
+        self.0.stuck.set(server);
+    }
+
     /// The numbers of the nodes that have sent this password, once for each time.
     pub(crate) fn senders_of(&self, password: &str) -> Vec<usize> {
         let binds = self.0.binds.borrow();
         binds.iter().filter(|(_, sent)| sent == password).map(|(node, _)| *node).collect()
     }
 
-    async fn listen(self, trusted: TlsAcceptor) -> turmoil::Result {
+    async fn listen(self, server: usize, trusted: TlsAcceptor) -> turmoil::Result {
         let listener = TcpListener::bind(("0.0.0.0", 636)).await?;
         loop {
             let (stream, from) = listener.accept().await?;
@@ -162,7 +187,7 @@ impl LdapDirectory {
             spawn_local(async move {
                 if let Ok(stream) = acceptor.accept(stream).await {
                     // A node may close its connection at any time.
-                    drop(directory.serve(stream, node).await);
+                    drop(directory.serve(stream, server, node).await);
                 }
             });
         }
@@ -171,15 +196,30 @@ impl LdapDirectory {
     async fn serve(
         &self,
         mut stream: impl AsyncRead + AsyncWrite + Unpin,
+        server: usize,
         node: usize,
     ) -> anyhow::Result<()> {
         let mut bytes = Vec::new();
+        let mut last_bind = None;
         while stream.read_buf(&mut bytes).await? > 0 && self.0.mood.get() != LdapMood::Down {
             while let Some(length) = message::length(&bytes)? {
                 let request: Vec<u8> = bytes.drain(..length).collect();
+                match self.staleness(last_bind) {
+                    Some(Staleness::Closes) => return Ok(()),
+                    Some(Staleness::Drops) => continue,
+                    None => {}
+                }
                 let binds = self.0.binds.borrow().len();
                 let response = self.respond(&request, node).expect("a bind or a search");
                 let is_bind = self.0.binds.borrow().len() > binds;
+                if is_bind {
+                    last_bind = Some(binds);
+                }
+                if self.0.stuck.get() == Some(server)
+                    && operation(&request) == Some(tag::BIND_REQUEST)
+                {
+                    continue;
+                }
                 if is_bind && self.0.mood.get() == LdapMood::ClosesAtNextBind {
                     self.set_mood(LdapMood::Well);
                     return Ok(());
@@ -192,6 +232,11 @@ impl LdapDirectory {
             }
         }
         Ok(())
+    }
+
+    fn staleness(&self, last_bind: Option<usize>) -> Option<Staleness> {
+        let (binds, staleness) = self.0.stale.get()?;
+        (last_bind? < binds).then_some(staleness)
     }
 
     fn respond(&self, request: &[u8], node: usize) -> Option<Vec<u8>> {
@@ -256,6 +301,12 @@ impl LdapDirectory {
     fn password_of(&self, name: &str) -> String {
         self.0.passwords.borrow().get(name).cloned().unwrap_or_else(|| password(name))
     }
+}
+
+fn operation(request: &[u8]) -> Option<u8> {
+    let mut body = BerReader(request).inside(tag::SEQUENCE)?;
+    body.take(tag::INTEGER)?;
+    body.peek()
 }
 
 fn result(code: u8, text: &str) -> Vec<u8> {
