@@ -99,6 +99,7 @@ fn login(n: u64) -> (UserName, Entry) {
         gateway: None,
         gateway_session: None,
         test: None,
+        is_emergency: false,
     });
     (UserName::canonical(&name(user)).expect("a name"), Entry { time: NOW, command })
 }

@@ -56,6 +56,7 @@ pub use directory_access::health::{DirectoryHealth, NodeReport};
 pub use directory_access::reach::Reach;
 pub use examine::Verifier;
 pub use examine::account_lookup::look_up_accounts;
+pub use examine::earlier_errors::EarlierErrors;
 pub use examine::newcomer::FetchUser;
 pub use factor::Factors;
 pub use factor::passcode::generator;

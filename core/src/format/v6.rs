@@ -254,11 +254,13 @@ additions! { V6:
 
     struct IncompleteLogin {
         gateway: Option<Arc<GatewayIdentity>> where [text],
+        is_emergency: bool,
     }
 
     struct LoginClaim {
         gateway: Option<Arc<GatewayIdentity>> where [text],
         test: Option<Arc<str>> where [text],
+        is_emergency: bool,
     }
 
     struct WebClient {

@@ -11,6 +11,7 @@ use crate::mutant::Mutant;
 use crate::state::State;
 use crate::sync::Standing;
 use crate::time::Timestamp;
+use crate::user::User;
 
 /// Why a user would not get in during an emergency.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -66,12 +67,7 @@ impl<'a> Situation<'a> {
         let asker = Asker::Client(client.ok_or(OutageObstacle::ApplicationNotCovered)?);
         let (id, user) = self.user.ok_or(OutageObstacle::Denied(Reason::UserUnknown))?;
         state.check_outage_user(directory, id, now)?;
-        // A local password that comes first decides by itself.
-        let sources = policy.first_factor.sources_for(state, user).iter();
-        let mut asked = sources.take_while(|it| **it != Source::Local || user.password.is_none());
-        if !asked.any(|it| *it == Source::Directory(directory))
-            || state.front(asker) == Front::NoText
-        {
+        if !self.asks_directory(user, directory) || state.front(asker) == Front::NoText {
             return Err(OutageObstacle::OtherPasswordSource);
         }
         if let Access::Denied(denial) = self.decide() {
@@ -85,6 +81,26 @@ impl<'a> Situation<'a> {
             return Err(OutageObstacle::NoMethod);
         }
         state.valid_stored_password(directory, id, now)
+    }
+
+    /// The directory whose active emergency covers this user at this application, whether the user is ready or not.
+    pub fn emergency(&self) -> Option<DirectoryId> {
+        let client = self.asker.client().filter(|_| self.asker.is_login())?;
+        let (_, user) = self.user?;
+        self.state.outage_plans().find_map(|(id, plan)| {
+            let is_covered = self.state.is_in_emergency(id, self.now)
+                && plan.clients.contains(&client)
+                && plan.covers(self.state, user)
+                && self.asks_directory(user, id);
+            is_covered.then_some(id)
+        })
+    }
+
+    fn asks_directory(&self, user: &User, directory: DirectoryId) -> bool {
+        // A local password that comes first decides by itself.
+        let sources = self.policy.first_factor.sources_for(self.state, user).iter();
+        let mut asked = sources.take_while(|it| **it != Source::Local || user.password.is_none());
+        asked.any(|it| *it == Source::Directory(directory))
     }
 }
 

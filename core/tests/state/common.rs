@@ -306,6 +306,7 @@ pub(crate) fn conclude(request: u64, finding: Finding) -> LoginClaim {
         gateway: None,
         gateway_session: None,
         test: None,
+        is_emergency: false,
     }
 }
 

@@ -106,12 +106,14 @@ impl Handler<api::ApplyConfiguration> for Dispatcher {
             // A change since then may be one that this would undo.
             revision: change.before.configuration_revision().filter(|_| !plan.changes.is_empty()),
         };
+        let losses = warning::of_outage_plans(&change);
+        plan.needs_confirmation = losses.iter().any(|it| it.is_in_emergency);
         plan.warnings = [
             resolved.warnings.clone(),
             warning::of_unapplied(&change.after, configuration),
             warning::of_applications(&drafting, &change, configuration, &plan.changes).await?,
             warning::of_sources(admin, &change, &plan.changes).await,
-            warning::of_outage_plans(&change),
+            losses.into_iter().map(|it| it.warning).collect(),
             setting::warnings(change.before, change.after).await?,
         ]
         .concat();

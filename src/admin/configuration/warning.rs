@@ -17,6 +17,13 @@ use super::document;
 use super::section::Section;
 use crate::Admin;
 
+/// The password hashes that one outage plan loses.
+pub(super) struct HashLoss {
+    pub(super) warning: String,
+    /// Then no sign-in can store them again.
+    pub(super) is_in_emergency: bool,
+}
+
 /// What `configuration` asks for, but `after` lacks, although that is no error.
 pub(super) fn of_unapplied(after: &State, configuration: &Configuration) -> Vec<String> {
     let mut warnings = Vec::new();
@@ -125,24 +132,26 @@ pub(super) async fn of_sources(
     warnings
 }
 
-/// Counts the users whose password hashes the changes delete.
-pub(super) fn of_outage_plans(Transition { before, after }: &Transition) -> Vec<String> {
-    let mut warnings = Vec::new();
-    for (id, _) in before.outage_plans().filter(|(id, it)| after.outage_plan(*id) != Some(*it)) {
+/// Counts the users whose password hashes the changes delete, by the plan, its groups or its directory.
+pub(super) fn of_outage_plans(Transition { before, after }: &Transition) -> Vec<HashLoss> {
+    let mut losses = Vec::new();
+    for (id, _) in before.outage_plans() {
         let mut losing = before.outage_users(id);
-        losing.retain(|it| {
-            before.stored_password(*it).is_some() && after.stored_password(*it).is_none()
+        losing.retain(|user| {
+            before.stored_password(*user).is_some_and(|it| it.directory == id)
+                && after.stored_password(*user).is_none()
         });
-        if let Some(directory) = before.directory(id).filter(|_| !losing.is_empty()) {
-            warnings.push(format!(
-                "outage_plans.{}: this deletes the password hashes of {} of its users; only a sign-in \
-                 with the directory stores them again",
-                directory.name,
-                losing.len()
-            ));
-        }
+        let Some(directory) = before.directory(id).filter(|_| !losing.is_empty()) else { continue };
+        let warning = format!(
+            "outage_plans.{}: this deletes the password hashes of {} of its users; only a sign-in \
+             with the directory stores them again",
+            directory.name,
+            losing.len()
+        );
+        let is_in_emergency = before.is_in_emergency(id, clock::now());
+        losses.push(HashLoss { warning, is_in_emergency });
     }
-    warnings
+    losses
 }
 
 /// The records of `section` in which one of `fields` changes.

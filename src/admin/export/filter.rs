@@ -13,7 +13,7 @@ const CURSORS: [&str; 3] = ["after", "before", "from"];
 const MECHANICS: [&str; 6] =
     ["count", "descending", "limit", "log_position", "sort", "wait_seconds"];
 /// Flags that select nothing if they are false. Others, such as `accepted`, do.
-const FLAGS: [&str; 5] = ["alone", "events", "final_only", "namesakes", "objected"];
+const FLAGS: [&str; 6] = ["alone", "emergency", "events", "final_only", "namesakes", "objected"];
 /// Characters of a value that are kept. An operation takes only its own parameters, so this bounds a record.
 const VALUE_MAX: usize = 256;
 

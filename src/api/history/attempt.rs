@@ -92,6 +92,9 @@ pub struct AttemptQuery {
     /// Only attempts that a site has accepted alone, and that the cluster would have refused.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub objected: bool,
+    /// Only sign-ins during a directory emergency that covers them, and outage drills.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub emergency: bool,
     /// If there is no attempt yet, wait for one, for at most so many seconds, and no longer than
     /// 50.
     pub wait_seconds: Option<u64>,

@@ -82,6 +82,10 @@ pub struct ConfigurationPlan {
     pub unlisted: Vec<ConfigurationRecord>,
     /// Consequences that the changes do not show, such as users who would be disabled.
     pub warnings: Vec<String>,
+    /// Whether the changes delete password hashes that an active emergency uses. The command line then asks
+    /// for a confirmation.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_confirmation: bool,
     /// Identifies the configuration, its changes, and the records before them.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub digest: String,

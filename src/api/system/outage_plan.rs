@@ -31,7 +31,7 @@ operations! {
         answer: Json<OutagePlanView>,
     }
 
-    /// Create or replace a directory's outage plan.
+    /// Create or replace a directory's outage plan, and delete the password hashes that it no longer covers.
     SetOutagePlan: PUT "/directories/{name}/outage-plan" {
         audience: Needs(EditDirectories),
         also: EditClients,
@@ -192,16 +192,21 @@ pub struct OutagePlanView {
 impl OutagePlanView {
     /// The warning about the password hashes that the plan `next` would delete.
     pub fn hash_loss(&self, next: &OutagePlanSpec) -> Option<String> {
+        let plan = self.plan.as_ref()?;
         let is_kept = |group: &&String| next.groups.iter().any(|it| it.trim() == group.as_str());
-        let groups = self.plan.as_ref()?.groups.iter();
-        let removed: Vec<_> = groups.filter(|group| !is_kept(group)).collect();
-        (!removed.is_empty()).then(|| {
-            format!(
+        let removed: Vec<_> = plan.groups.iter().filter(|group| !is_kept(group)).collect();
+        let mut loss = String::new();
+        if !removed.is_empty() {
+            loss.push_str(&format!(
                 "Removing {} from the plan deletes the password hashes of members who are in no other \
-                 group of it. Only a sign-in with the directory stores them again.",
+                 group of it. ",
                 listed(&removed, "and")
-            )
-        })
+            ));
+        }
+        if next.password_days < plan.password_days {
+            loss.push_str("A shorter hash lifetime deletes the password hashes that exceed it. ");
+        }
+        (!loss.is_empty()).then(|| loss + "Only a sign-in with the directory stores them again.")
     }
 
     /// The emergency that is active now.

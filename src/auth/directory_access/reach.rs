@@ -65,6 +65,14 @@ impl DirectoryAccess {
         let health = health_of(self.probed_report(id).await, id);
         health.is_some_and(|health| health.is_confirmed && has_no_way(&health))
     }
+
+    /// The error with which the directory fails this node's sign-ins, if that is no outage.
+    pub(crate) async fn error_of(self: Arc<Self>, id: DirectoryId) -> Option<String> {
+        let health = health_of(self.probed_report(id).await, id)?;
+        let is_served = matches!(health.condition, Condition::Reachable | Condition::Unknown)
+            || health.helper.is_some();
+        if is_served || has_no_way(&health) { None } else { Some(health.reason) }
+    }
 }
 
 fn has_no_way(health: &DirectoryHealth) -> bool {

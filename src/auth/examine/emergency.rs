@@ -35,12 +35,19 @@ impl Request {
         Some(Box::new(password.clone()))
     }
 
-    pub(super) fn is_drill(&self) -> bool {
+    pub(crate) fn is_drill(&self) -> bool {
         self.is_outage_drill && self.asker == Asker::AdminTest
     }
 }
 
 impl Verifier {
+    /// Notes the emergency that covers the sign-in. A lockout or the answer to a prompt ends it before any
+    /// stored password is compared, and its record needs the mark, too.
+    pub(super) fn note_emergency(&self, context: &LoginContext<'_>) {
+        let emergency = self.decider.look(|state| context.situation(state).emergency());
+        context.request.observed().emergency = emergency;
+    }
+
     /// Continues after the directory `id` has failed with `error`: by the stored password if that may replace
     /// it, or else not at all. The emergency ends a moment after the directory returns, so the node checks
     /// that it is still unreachable.
@@ -50,11 +57,15 @@ impl Verifier {
         id: DirectoryId,
         error: DirectoryError,
     ) -> Result<Examination, Error> {
-        let applies = !context.request.directory_answers.has_answer_of(id)
-            && self.directories.is_outage(id, &error)
-            && self.is_down_up_to_stored(context, id).await;
-        let examination = if applies { self.examine_stored_password(context).await? } else { None };
-        examination.ok_or(Error::Directory(error))
+        let request = context.request;
+        if request.directory_answers.has_answer_of(id) || !self.directories.is_outage(id, &error) {
+            request.observed().emergency = None;
+            return Err(Error::Directory(error));
+        }
+        if !self.is_down_up_to_stored(context, id).await {
+            return Err(Error::Directory(error));
+        }
+        self.examine_stored_password(context).await?.ok_or(Error::Directory(error))
     }
 
     /// Whether the stored password is of the directory `failed`, or of a later one, and no directory up to that

@@ -38,18 +38,27 @@ impl Asking {
         id: DirectoryId,
         directory: &Directory,
     ) -> Self {
+        // LDAP can check nothing but a password, or whether there is an account.
+        let is_checkable =
+            matches!(request.credential, Credential::Typed(_)) || request.passkey_alone().is_some();
+        let sources: &[Source] =
+            if is_checkable { request.policy.first_factor.sources_for(state, user) } else { &[] };
+        Self::among(state, sources, user, id, directory)
+    }
+
+    /// The same for a sign-in that `sources` can check.
+    pub(crate) fn among(
+        state: &State,
+        sources: &[Source],
+        user: &User,
+        id: DirectoryId,
+        directory: &Directory,
+    ) -> Self {
         if state.is_bound_to_domain(user) && state.sources_of_directory(id).next().is_some() {
             return Self::ByWholeName;
         }
         let Some((own, entry)) = EntryRef::of(state, user) else { return Self::ByName };
-        // LDAP can check nothing but a password, or whether there is an account.
-        let asks_own = (matches!(request.credential, Credential::Typed(_))
-            || request.passkey_alone().is_some())
-            && request
-                .policy
-                .first_factor
-                .sources_for(state, user)
-                .contains(&Source::Directory(own));
+        let asks_own = sources.contains(&Source::Directory(own));
         match &directory.kind {
             // Another domain has the entry if the user has moved there since the last run.
             DirectoryKind::Ldap(Ldap { bind: Bind::Search(_), preset, .. })

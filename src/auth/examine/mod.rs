@@ -9,6 +9,7 @@ pub(crate) mod bind_person;
 mod browser_proofs;
 mod challenge_answer;
 pub(crate) mod directory_answers;
+pub(crate) mod earlier_errors;
 mod emergency;
 mod entrance;
 mod expired_password;
@@ -248,6 +249,7 @@ impl Verifier {
         };
         request.trace_step(format_args!("user {} found", context.user.name.as_str()));
         self.note_entrance(&context)?;
+        self.note_emergency(&context);
         if let Some(denial) = self.decider.look(|state| context.situation(state).early_denial()) {
             self.delay_refusal(request).await?;
             return Ok(failed(Some(context.id), denial.reason()));

@@ -113,6 +113,7 @@ impl Observations {
             browser: claim.browser,
             node: claim.node,
             gateway: claim.gateway,
+            is_emergency: claim.is_emergency,
             reason,
         };
         let deadline = clock::now().plus_ms(wait.as_secs() * 1000 + GRACE_MS);
@@ -325,6 +326,7 @@ mod tests {
             user: user.map(|user| UserId([user; 16])),
             remote: format!("remote-{number}").into(),
             gateway: None,
+            is_emergency: false,
             browser: Default::default(),
             node: None,
             reason,

@@ -29,7 +29,7 @@ impl Request {
                 text[..text.floor_char_boundary(max)].into()
             }
         };
-        let Observed { entrance, typed } = *self.observed();
+        let Observed { entrance, typed, emergency } = *self.observed();
         let node = Some(decider.node());
         let names_gateways = || decider.look(|state| state.rules().names_gateways);
         let gateway = self.gateway.clone().filter(|_| names_gateways());
@@ -60,6 +60,8 @@ impl Request {
             gateway,
             gateway_session,
             test: self.trace.as_ref().and_then(|trace| trace.label.clone()),
+            is_emergency: self.is_drill()
+                || emergency.is_some_and(|id| !self.directory_answers.has_answer_of(id)),
         }
     }
 

@@ -16,7 +16,7 @@ use watchword_core::client::{ClientPolicy, FirstFactor};
 use watchword_core::command::{FirstProof, Typed};
 use watchword_core::factor::TYPED_BYTES_MAX;
 use watchword_core::gateway::{GatewayIdentity, SessionDescription};
-use watchword_core::id::{ClientId, RequestId, UserId};
+use watchword_core::id::{ClientId, DirectoryId, RequestId, UserId};
 use watchword_core::login::access::policy;
 use watchword_core::login::access::{Origin, Situation};
 use watchword_core::login::attempt::{Acceptance, Asker, Reason};
@@ -117,6 +117,8 @@ pub struct Request {
 pub(crate) struct Observed {
     pub(crate) entrance: Entrance,
     pub(crate) typed: Typed,
+    /// The directory whose active emergency covers the sign-in.
+    pub(crate) emergency: Option<DirectoryId>,
 }
 
 /// The client that asks for a login, as the front knew it when the request came.

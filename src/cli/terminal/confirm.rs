@@ -32,6 +32,17 @@ impl YesArgs {
         self.ask(|| Ok(question.to_owned()))
     }
 
+    /// The same for a change that deletes password hashes during an emergency. Nothing brings them back in
+    /// time, so a script must confirm, too.
+    pub(crate) fn confirm_in_emergency(&self, loss: &str) -> Done {
+        if !self.yes && !can_ask() {
+            return Err(Failure::new(format!(
+                "an emergency is active. {loss} To confirm, add --yes"
+            )));
+        }
+        self.ask(|| Ok(format!("An emergency is active. {loss} Continue?")))
+    }
+
     /// The same for a question that takes a call to put together.
     pub(crate) fn ask(&self, question: impl FnOnce() -> Result<String, Failure>) -> Done {
         if self.yes || !can_ask() {

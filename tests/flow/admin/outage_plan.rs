@@ -12,7 +12,7 @@ use super::evidence::review::revert_all;
 use super::evidence::session;
 use crate::harness::{
     Accepted, LdapDirectory, Nas, Outcome as _, Scene, Tab, User, assert_says, flow, ldap_password,
-    press, text,
+    minutes, press, text,
 };
 
 const PAGE: &str = "/directories/named/ad/outage";
@@ -296,12 +296,6 @@ fn emergency_starts_only_in_an_outage_and_is_shown_and_reported() {
         press(&mut tab, "Save", &[("groups", "sales")]).await;
         assert_says(&tab, "Removing on-call from the plan deletes");
         assert_eq!(shown(&at).await.plan, Some(on_call()));
-        let file = "[outage_plans.ad]\ngroups = ['sales']\napplications = ['vpn']";
-        let configuration = toml::from_str(file).expect("TOML");
-        let body = ConfigurationSpec { configuration, ..ConfigurationSpec::default() };
-        let preview = api::ApplyConfiguration { query: DryRun { dry_run: true }, body };
-        let warnings = at.perform(preview).await.done().warnings;
-        assert!(warnings.iter().any(|it| it.contains("hashes of 1 of")), "{warnings:?}");
 
         tab.open(&format!("{PAGE}/end")).await;
         press(&mut tab, "End emergency", &[]).await;
@@ -319,6 +313,67 @@ fn emergency_starts_only_in_an_outage_and_is_shown_and_reported() {
         assert_eq!(Vec::from_iter(listed.iter().map(|it| &it.detail)), ["Ended: stopped"; 2]);
         assert!(listed[0].by.contains("ann"), "{listed:?}");
         assert_eq!((&listed[0].since, &listed[0].until), (&Some(first.since), &Some(first.until)));
+    });
+}
+
+#[test]
+fn configuration_plan_counts_lost_hashes_and_needs_confirmation_in_an_emergency() {
+    flow(async |at| {
+        let company = Company::new(&at).await;
+        at.perform(set(on_call())).await.done();
+        company.prepare_jo(&at).await;
+        at.pass(minutes(2 * 24 * 60)).await;
+        let plan = |fields: &str| format!("[outage_plans.ad]\napplications = ['vpn']\n{fields}");
+        let files = [
+            (plan("groups = ['sales']"), true),
+            (plan("groups = ['on-call']\npassword_days = 1"), true),
+            ("[outage_plans]".to_owned(), true),
+            (plan("groups = ['on-call', 'sales']\npassword_days = 3"), false),
+        ];
+        for is_active in [false, true] {
+            if is_active {
+                company.directory.drop_packets(0);
+                at.wait(Duration::from_secs(3)).await;
+                at.perform(start()).await.done();
+            }
+            for (file, loses) in &files {
+                let configuration = toml::from_str(file).expect("TOML");
+                let body = ConfigurationSpec { configuration, delete: true, ..Default::default() };
+                let preview = api::ApplyConfiguration { query: DryRun { dry_run: true }, body };
+                let plan = at.perform(preview).await.done();
+                let warns = plan.warnings.iter().any(|it| it.contains("hashes of 1 of"));
+                assert_eq!(
+                    (warns, plan.needs_confirmation),
+                    (*loses, *loses && is_active),
+                    "{file}"
+                );
+            }
+        }
+        let current = shown(&at).await;
+        assert!(current.hash_loss(&OutagePlanSpec { password_days: 1, ..on_call() }).is_some());
+        assert_eq!(current.hash_loss(&OutagePlanSpec { hours: 1, ..on_call() }), None);
+    });
+}
+
+#[test]
+fn evidence_names_the_tickets_of_an_emergency() {
+    flow(async |at| {
+        Company::new(&at).await.directory.drop_packets(0);
+        at.wait(Duration::from_secs(3)).await;
+        at.perform(set(on_call())).await.done();
+        let olga = session(&at, "olga", "owner").await;
+        for (route, ticket) in [
+            ("POST /directories/ad/emergency {}", "INC-1"),
+            ("DELETE /directories/ad/emergency", "INC-2"),
+        ] {
+            let answer = at.request(&olga, route, &[(api::TICKET, ticket)]).await;
+            assert!(answer.status < 300, "{}", answer.text);
+        }
+        let since = shown(&at).await.emergency.expect("an emergency").since;
+        let query = api::EvidenceQuery { period: text(&since[.."2027-01".len()]) };
+        let row = at.perform(api::ShowEvidence { query }).await.done().emergencies.remove(0);
+        assert!(row.by.contains("olga") && row.by.ends_with("(ticket: INC-1)"), "{row:?}");
+        assert_eq!(row.detail, "Ended: stopped (ticket: INC-2)");
     });
 }
 

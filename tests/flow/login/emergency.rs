@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use watchword_admin::BackgroundTask;
 use watchword_api::{self as api, AlertCode, AlertView};
+use watchword_auth::AppAnswer;
 use watchword_core::command::{
     AddDirectory, PutDirectory, SetOutagePlan, StartEmergency, StopEmergency,
 };
@@ -82,6 +83,42 @@ impl Company {
         self.at.look(|state| state.is_in_emergency(self.id, state.time()))
     }
 
+    /// For each sign-in that the emergency filter finds, whether it was allowed.
+    async fn marked(&self) -> Vec<bool> {
+        let query = api::AttemptQuery { emergency: true, ..api::AttemptQuery::default() };
+        let found = self.at.perform(api::ListAttempts { query }).await.done().items;
+        found.iter().map(|attempt| attempt.accepted).collect()
+    }
+
+    /// Checks the reason and the mark of the latest sign-in.
+    async fn assert_denied(&self, reason: Reason, is_marked: bool) {
+        let last = self.at.attempts().await.pop().expect("a sign-in");
+        assert_eq!((last.reason, last.emergency), (reason.to_string(), is_marked));
+    }
+
+    async fn drill(&self, credential: &str) -> api::TestReport {
+        let credential = credential.to_owned();
+        let username = "jo".to_owned();
+        let body = api::TestLogin { username, credential, challenge: None, client: None };
+        self.at.perform(api::RunOutageDrill { name: "ad".to_owned(), body }).await.done()
+    }
+
+    /// Adds the directory `other`, on the same server.
+    async fn add_other_directory(&self) {
+        let other = self.at.look(|state| state.directory(self.id).expect("added").kind.clone());
+        let DirectoryKind::Ldap(ldap) = other else { panic!("another kind") };
+        let search =
+            Search { base: "dc=example".into(), filter: "(uid={user})".into(), account: None };
+        let kind = DirectoryKind::Ldap(Ldap { bind: Bind::Search(search), ..ldap });
+        let put = PutDirectory { id: DirectoryId([9; 16]), name: "other".into(), kind };
+        self.at.carry_out(AddDirectory(put)).await;
+    }
+
+    async fn listed_jo(&self) -> api::OutageUser {
+        let list = api::ListOutageUsers { name: "ad".to_owned(), query: Default::default() };
+        self.at.perform(list).await.done().items.remove(0)
+    }
+
     async fn alerts(&self) -> Vec<AlertView> {
         let mut alerts = self.at.perform(api::ListAlerts {}).await.done();
         alerts.retain(|alert| alert.code == Some(AlertCode::DirectoryEmergency));
@@ -115,12 +152,13 @@ fn exactly_the_planned_users_get_in_while_no_node_reaches_the_directory() {
         assert_eq!(company.vpn.try_login("sam", &sam).await, None);
         let jo = format!("{password},{}", company.jo.passcode(company.counter));
         assert_eq!(wifi.try_login("jo", &jo).await, None);
-        assert_eq!(at.attempts().await.iter().filter(|it| it.emergency).count(), 3);
+        assert_eq!(company.marked().await, [true, true, true, false]);
 
         // Its answer counts at once, although the emergency has not ended yet.
         company.directory.set_password("jo", "a new password");
         (0..3).for_each(|node| company.directory.pass_packets(node));
         assert_eq!(company.sign_in(&password).await, Some(Rejected));
+        assert_eq!(company.marked().await.len(), 4);
         assert_eq!(company.serial().await, None);
         at.wait(NOTICED).await;
         assert!(!company.is_in_emergency());
@@ -284,16 +322,96 @@ fn push_notification_works_after_a_new_data_key_until_the_emergency_is_stopped()
 fn directory_that_is_asked_first_and_is_down_too_keeps_nobody_out() {
     flow(async |at| {
         let mut company = Company::new(&at, OutageStart::Automatic).await;
-        let other = at.look(|state| state.directory(company.id).expect("added").kind.clone());
-        let DirectoryKind::Ldap(ldap) = other else { panic!("another kind") };
-        let search =
-            Search { base: "dc=example".into(), filter: "(uid={user})".into(), account: None };
-        let kind = DirectoryKind::Ldap(Ldap { bind: Bind::Search(search), ..ldap });
-        let put = PutDirectory { id: DirectoryId([9; 16]), name: "other".into(), kind };
-        at.carry_out(AddDirectory(put)).await;
+        company.add_other_directory().await;
         at.edit_client("vpn", |policy| policy.first_factor = text("other,ad")).await.done();
         company.turn(LdapMood::Down).await;
+        assert_eq!(company.listed_jo().await.status, api::OutageUserStatus::Ready);
         assert_eq!(company.sign_in(&ldap_password("jo")).await, Some(Accepted));
         assert_eq!(company.sign_in("a guess").await, Some(Rejected));
+    });
+}
+
+#[test]
+fn nobody_is_ready_behind_a_directory_with_a_certificate_error() {
+    flow(async |at| {
+        let mut company = Company::new(&at, OutageStart::Manual).await;
+        let password = ldap_password("jo");
+        company.add_other_directory().await;
+        company.directory.intercept(0);
+        at.edit_client("vpn", |policy| policy.first_factor = text("other,ad")).await.done();
+        let reasons = company.listed_jo().await.reasons();
+        assert!(reasons.starts_with("directory other is asked first"), "{reasons}");
+        assert!(reasons.contains("certificate"), "{reasons}");
+        let counts = at.perform(api::ShowOutageReadiness { name: "ad".to_owned() }).await.done();
+        assert_eq!((counts.ready, counts.not_ready), (0, 1));
+        assert!(
+            company.drill(&password).await.detail.starts_with("directory other is asked first")
+        );
+        assert_eq!(company.sign_in(&password).await, None);
+
+        at.edit_client("vpn", |policy| policy.first_factor = text("ad,other")).await.done();
+        assert_eq!(company.listed_jo().await.status, api::OutageUserStatus::Ready);
+    });
+}
+
+#[test]
+fn each_denial_in_an_emergency_or_a_drill_is_marked() {
+    flow(async |at| {
+        let mut company = Company::new(&at, OutageStart::Manual).await;
+        let password = ldap_password("jo");
+        let wrong_passcode = format!("{password},000000");
+        assert_eq!(company.sign_in("a guess").await, Some(Rejected));
+        company.assert_denied(Reason::PasswordWrong, false).await;
+        company.drill("another guess").await;
+        company.assert_denied(Reason::PasswordWrong, true).await;
+        company.drill(&wrong_passcode).await;
+        company.assert_denied(Reason::PasscodeWrong, true).await;
+
+        company.turn(LdapMood::Down).await;
+        at.carry_out(StartEmergency { directory: company.id }).await;
+        assert_eq!(company.sign_in(&password).await, Some(Accepted));
+        // The second one is denied without a comparison.
+        for _ in 0..2 {
+            assert_eq!(company.sign_in("a guess").await, Some(Rejected));
+            company.assert_denied(Reason::PasswordWrong, true).await;
+        }
+        assert_eq!(company.vpn.login("jo", &format!("{password},111111")).await, Rejected);
+        company.assert_denied(Reason::PasscodeWrong, true).await;
+        let asked = company.vpn.ask(&Question::login("jo", &password)).await;
+        let answer = Question::login("jo", "222222").answering(&asked);
+        assert_eq!(company.vpn.ask(&answer).await.code, Rejected);
+        company.assert_denied(Reason::PasscodeWrong, true).await;
+        assert_eq!(company.sign_in(&password).await, Some(Accepted));
+
+        at.edit_client("vpn", |policy| policy.number_matching = Some(false)).await.done();
+        let app = at.app("jo").await;
+        let sent = company.vpn.send(&Question::login("jo", &format!("{password},push")));
+        app.say(AppAnswer::Decline).await.done();
+        assert_eq!(company.vpn.receive(&sent).await.code, Rejected);
+        company.assert_denied(Reason::Declined, true).await;
+
+        at.set("lockout.password_failures", "3").await;
+        for guess in ["one", "two", "three", password.as_str()] {
+            assert_eq!(company.sign_in(guess).await, Some(Rejected));
+        }
+        company.assert_denied(Reason::PasswordLocked, true).await;
+
+        // Pat has no method, and Sam is outside the plan. Neither gets a response.
+        at.user("pat").in_groups(&["on-call"]).await;
+        for (name, is_marked) in [("pat", true), ("sam", false)] {
+            assert_eq!(company.vpn.try_login(name, &ldap_password(name)).await, None);
+            at.wait(minutes(2)).await;
+            let last = at.attempts().await.pop().expect("a sign-in");
+            assert_eq!((last.username.as_str(), last.emergency), (name, is_marked));
+        }
+
+        let marked = at.attempts().await.iter().filter(|it| it.emergency).count();
+        assert_eq!(company.marked().await.len(), marked);
+        let mut tab = at.console("ann", "owner", &[]).await;
+        tab.open("/sign-ins?result=emergency").await;
+        let rows = tab.page.all("tbody").pop().unwrap_or_default().all("tr");
+        let is_marked =
+            |row: &str| row.contains("directory emergency") || row.contains("outage drill");
+        assert!(!rows.is_empty() && rows.iter().all(|row| is_marked(&row.text())));
     });
 }

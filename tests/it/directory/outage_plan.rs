@@ -50,7 +50,7 @@ fn an_emergency_is_started_and_ended_on_the_host_while_the_directory_is_down() {
     assert!(longer.stderr.contains("still ends at"), "{longer}");
     let shown = outage("show corp").done();
     let since = shown.trim_end().rsplit(' ').next().expect("a time");
-    node.cli(&["sign-ins", "--since", since]).done();
+    node.cli(&["sign-ins", "--emergency", "--since", since]).done();
     assert!(outage("drill corp nobody").refused().contains("not found"));
     outage("end corp").done();
     assert_eq!(outage("show corp --format json").json()["emergency"]["end_cause"], "stopped");

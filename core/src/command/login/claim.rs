@@ -66,6 +66,8 @@ pub struct LoginClaim {
     pub gateway_session: Option<Arc<SessionDescription>>,
     /// For an administrator's test: of what, and by whom.
     pub test: Option<Arc<str>>,
+    /// Whether an [outage plan](crate::outage) has replaced the directory. It only marks the record, and decides nothing.
+    pub is_emergency: bool,
 }
 
 /// What `apply` must know about the user's input to count it. It never sees the input itself.

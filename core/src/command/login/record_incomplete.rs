@@ -46,6 +46,8 @@ pub struct IncompleteLogin {
     pub node: Option<NodeId>,
     /// The gateway or server that has sent it.
     pub gateway: Option<Arc<GatewayIdentity>>,
+    /// Whether an [outage plan](crate::outage) has replaced the directory.
+    pub is_emergency: bool,
 }
 
 impl Apply for RecordIncomplete {
@@ -67,7 +69,7 @@ impl Apply for RecordIncomplete {
                 browser: login.browser,
                 is_of_session: false,
                 has_local_password: false,
-                is_emergency: false,
+                is_emergency: login.is_emergency,
                 verdict: Verdict::Refused(login.reason),
                 has_reply: false,
                 alone: None,

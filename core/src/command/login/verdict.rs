@@ -150,7 +150,7 @@ fn record(
         || earlier.is_some_and(|earlier| earlier.is_of_session);
     let has_local_password = matches!(first, Some(FirstProof::Password { .. }))
         || earlier.is_some_and(|earlier| earlier.has_local_password);
-    let is_emergency = first.is_some_and(FirstProof::is_stored)
+    let is_emergency = first.map_or(command.is_emergency, FirstProof::is_stored)
         || earlier.is_some_and(|earlier| earlier.is_emergency);
     let attempt = Attempt {
         time: at.now,

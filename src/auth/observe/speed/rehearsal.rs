@@ -117,6 +117,7 @@ impl Stage<'_> {
             gateway: None,
             gateway_session: None,
             test: None,
+            is_emergency: false,
         };
         self.apply(claim.into())
     }

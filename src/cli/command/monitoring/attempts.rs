@@ -60,6 +60,9 @@ pub struct AttemptsArgs {
     /// Show only offline sign-ins
     #[arg(long = "offline")]
     alone: bool,
+    /// Show only directory emergency sign-ins and outage drills
+    #[arg(long)]
+    emergency: bool,
     /// Show only administrators' tests
     #[arg(long)]
     tests: bool,
@@ -138,6 +141,7 @@ impl AttemptsArgs {
             accepted: (self.accepted || self.refused).then_some(self.accepted),
             events: self.events,
             alone: self.alone,
+            emergency: self.emergency,
             tests: self.tests.then_some(true),
             ..AttemptQuery::default()
         }

@@ -50,9 +50,9 @@ pub(super) fn emergencies(
 fn open(entry: AuditView) -> TenureView {
     TenureView {
         until: field(&entry, "until").and_then(|until| until.after.clone()),
+        by: with_ticket(&entry.by, &entry),
         name: entry.about,
         detail: OPEN.to_owned(),
-        by: entry.by,
         since: Some(entry.time),
     }
 }
@@ -65,9 +65,16 @@ fn close(rows: &mut [TenureView], entry: &AuditView) {
         return;
     };
     let cause = field(entry, "cause").and_then(|cause| cause.after.as_deref());
-    row.detail = format!("Ended: {}", cause.unwrap_or("unknown cause"));
+    row.detail = with_ticket(&format!("Ended: {}", cause.unwrap_or("unknown cause")), entry);
     // An expiry is recorded a little after it has happened.
     row.until = planned.into_iter().chain([entry.time.clone()]).min();
+}
+
+fn with_ticket(text: &str, entry: &AuditView) -> String {
+    match entry.ticket() {
+        Some(ticket) => format!("{text} (ticket: {ticket})"),
+        None => text.to_owned(),
+    }
 }
 
 fn field<'a>(entry: &'a AuditView, name: &str) -> Option<&'a FieldView> {

@@ -3,6 +3,7 @@
 use watchword_admin_kit::find::{find_client, find_outage_plan};
 use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{self as api, TestLogin, TestOutcome, TestReport, listed};
+use watchword_auth::EarlierErrors;
 use watchword_base::{clock, compiled_here};
 use watchword_core::outage::OutagePlan;
 use watchword_core::state::State;
@@ -20,18 +21,24 @@ impl Handler<api::RunOutageDrill> for SignIns {
             Some(name) => name.clone(),
             None => only_application(&state, plan)?,
         };
-        let (client, _) = find_client(&state, &application)?;
+        let (client_id, client) = find_client(&state, &application)?;
         // The obstacle tells about the user, and a name that finds nobody about who exists.
         let user = state.named(&login.username).map(|(id, _)| id);
         state.check_permission(&caller.context.actor, api::RunOutageDrill::NEEDS, user)?;
         let user = user
             .ok_or_else(|| AdminError::NotFound { what: "user", name: login.username.clone() })?;
         let now = clock::now().max(state.time());
-        if let Err(obstacle) = state.outage_access(directory, user, client, now) {
+        let directories = caller.logins.directories.clone();
+        let earlier = EarlierErrors::probe(directories, client.policy.clone(), directory).await;
+        let obstacle = match state.outage_access(directory, user, client_id, now) {
+            Ok(_) => earlier.obstacle(&state, user),
+            Err(obstacle) => Some(obstacle.to_string()),
+        };
+        if let Some(detail) = obstacle {
             return Ok(TestReport {
                 steps: vec![format!("outage plan: the user could not sign in to {application}")],
                 outcome: TestOutcome::Reject,
-                detail: obstacle.to_string(),
+                detail,
                 challenge: None,
             });
         }

@@ -15,6 +15,7 @@ use watchword_api::{
 use self::file::ConfigurationFile;
 use self::saved_plan::SavedPlan;
 use crate::client::connection::Connection;
+use crate::terminal::confirm::YesArgs;
 use crate::terminal::output::{Format, FormatArgs, counted, print_exactly, print_json, print_note};
 use crate::{Done, Failure, NodeArgs};
 
@@ -36,8 +37,15 @@ pub enum ConfigCommand {
     #[command(after_help = "Examples:\n  watchword config apply cluster.toml\n  \
                             watchword config apply cluster.toml --delete\n  \
                             watchword config apply cluster.toml --plan plan.json\n  \
-                            watchword config apply cluster.toml --overwrite administrators.jo")]
-    Apply(ApplyArgs),
+                            watchword config apply cluster.toml --overwrite administrators.jo\n\n\
+                            During a directory emergency, a file with outage plans that deletes \
+                            password hashes needs a confirmation, or --yes in a script.")]
+    Apply {
+        #[command(flatten)]
+        args: ApplyArgs,
+        #[command(flatten)]
+        yes: YesArgs,
+    },
 }
 
 #[derive(Args)]
@@ -117,7 +125,11 @@ pub fn run(command: ConfigCommand) -> Done {
             }
             Ok(())
         }
-        ConfigCommand::Apply(args) => Request::to_apply(&args, Content::Sections)?.apply(),
+        ConfigCommand::Apply { args, yes } => {
+            let request = Request::to_apply(&args, Content::Sections)?;
+            request.confirm(&yes)?;
+            request.apply()
+        }
     }
 }
 
@@ -166,6 +178,19 @@ impl Request {
         Ok(())
     }
 
+    /// Asks as `directory outage set` does. A plan takes as long as the change, so other files go without one.
+    fn confirm(&self, yes: &YesArgs) -> Done {
+        if yes.is_given() || !self.body.configuration.contains_key("outage_plans") {
+            return Ok(());
+        }
+        let plan = send(self, DryRun { dry_run: true })?;
+        if !plan.needs_confirmation {
+            return Ok(());
+        }
+        print_warnings(&plan);
+        yes.confirm_in_emergency("The file deletes password hashes that users need to sign in.")
+    }
+
     pub(super) fn apply(&self) -> Done {
         print(&send(self, DryRun::default())?, self.format, "applied")
     }
@@ -195,8 +220,12 @@ fn send(request: &Request, query: DryRun) -> Result<ConfigurationPlan, Failure> 
     })
 }
 
-fn print(plan: &ConfigurationPlan, format: FormatArgs, verb: &str) -> Done {
+fn print_warnings(plan: &ConfigurationPlan) {
     plan.warnings.iter().for_each(|warning| print_note(&format!("watchword: warning: {warning}")));
+}
+
+fn print(plan: &ConfigurationPlan, format: FormatArgs, verb: &str) -> Done {
+    print_warnings(plan);
     if format.format == Format::Json {
         return print_json(plan);
     }

@@ -9,7 +9,7 @@ use watchword_api::{
 
 use crate::client::connection::Connection;
 use crate::command::applications::test_login::converse;
-use crate::terminal::confirm::{YesArgs, can_ask};
+use crate::terminal::confirm::YesArgs;
 use crate::terminal::output::{
     Format, FormatArgs, Listing, counted, print_exactly, print_line, print_note, properties, table,
 };
@@ -166,7 +166,7 @@ fn show(view: &OutagePlanView, format: FormatArgs) -> Done {
     format.print(view, describe)?;
     match &view.emergency {
         Some(emergency) if format.format == Format::Table => print_exactly(&format!(
-            "to see the sign-ins since it started, run: watchword sign-ins --since {}",
+            "to see its sign-ins, run: watchword sign-ins --emergency --since {}",
             emergency.since
         )),
         Some(_) | None => Ok(()),
@@ -179,14 +179,10 @@ fn set(args: SetArgs) -> Done {
     let node = Connection::open(&target.node)?;
     let before = node.call(ShowOutagePlan { name: target.name.clone() })?;
     let loss = before.hash_loss(&body);
-    if let Some(loss) = &loss {
-        // During an outage, nothing brings the hashes back, so a script must confirm, too.
-        if before.active_emergency().is_some() && !yes.is_given() && !can_ask() {
-            return Err(Failure::new(format!(
-                "an emergency is active. {loss} Name each group to keep, or add --yes"
-            )));
-        }
-        yes.ask(|| Ok(format!("{loss} Replace the plan?")))?;
+    match &loss {
+        Some(loss) if before.active_emergency().is_some() => yes.confirm_in_emergency(loss)?,
+        Some(loss) => yes.ask(|| Ok(format!("{loss} Replace the plan?")))?,
+        None => {}
     }
     let view = node.call(SetOutagePlan { name: target.name, body })?;
     format.print(&view, describe)?;

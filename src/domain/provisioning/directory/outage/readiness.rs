@@ -6,12 +6,13 @@ use watchword_api::{
     self as api, ApplicationReadiness, OutageObstacleView, OutageReadiness, OutageUser,
     OutageUserStatus, Page, page_size,
 };
+use watchword_auth::EarlierErrors;
 use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
 use watchword_cluster::off_thread;
 use watchword_core::access::role::UserScope;
 use watchword_core::id::{ClientId, DirectoryId, UserId};
-use watchword_core::outage::OutagePlan;
+use watchword_core::outage::{OutagePlan, StoredPassword};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
@@ -24,8 +25,14 @@ struct Forecast {
     plan: OutagePlan,
     scope: UserScope,
     /// The applications that are considered, by name.
-    applications: Vec<(String, ClientId)>,
+    applications: Vec<Application>,
     now: Timestamp,
+}
+
+struct Application {
+    name: String,
+    id: ClientId,
+    earlier: EarlierErrors,
 }
 
 #[compiled_here]
@@ -70,9 +77,14 @@ impl Forecast {
             Some(name) => vec![find_client(&state, name)?.0],
             None => plan.clients.to_vec(),
         };
-        let named = |id| Some((state.client(id)?.name.to_string(), id));
-        let mut applications: Vec<_> = ids.into_iter().filter_map(named).collect();
-        applications.sort_unstable();
+        let mut applications = Vec::new();
+        for id in ids {
+            let Some(client) = state.client(id) else { continue };
+            let directories = caller.logins.directories.clone();
+            let earlier = EarlierErrors::probe(directories, client.policy.clone(), directory).await;
+            applications.push(Application { name: client.name.to_string(), id, earlier });
+        }
+        applications.sort_unstable_by(|one, other| one.name.cmp(&other.name));
         let plan = plan.clone();
         let now = super::now(&state);
         Ok(Self { state, directory, plan, scope, applications, now })
@@ -82,7 +94,7 @@ impl Forecast {
     fn counts(&self) -> OutageReadiness {
         let users = self.users();
         let ready = users.iter().filter(|user| user.status == OutageUserStatus::Ready).count();
-        let of_application = |(name, _): &(String, ClientId)| {
+        let of_application = |Application { name, .. }: &Application| {
             let ready = users.iter().filter(|user| user.applications.contains(name)).count();
             ApplicationReadiness {
                 application: name.clone(),
@@ -114,19 +126,29 @@ impl Forecast {
             obstacles: Vec::new(),
             password_expires: None,
         };
-        for (name, client) in &self.applications {
-            match self.state.outage_access(self.directory, id, *client, self.now) {
+        for application in &self.applications {
+            let name = &application.name;
+            match self.access(id, application) {
                 Ok(stored) => {
                     view.status = OutageUserStatus::Ready;
                     view.applications.push(name.clone());
                     view.password_expires = Some(rfc3339(self.plan.expiry_of(stored)));
                 }
-                Err(obstacle) => view.obstacles.push(OutageObstacleView {
-                    application: name.clone(),
-                    reason: obstacle.to_string(),
-                }),
+                Err(reason) => {
+                    view.obstacles.push(OutageObstacleView { application: name.clone(), reason });
+                }
             }
         }
         Some(view)
+    }
+
+    fn access(
+        &self,
+        user: UserId,
+        application: &Application,
+    ) -> std::result::Result<&StoredPassword, String> {
+        let access = self.state.outage_access(self.directory, user, application.id, self.now);
+        let stored = access.map_err(|obstacle| obstacle.to_string())?;
+        application.earlier.obstacle(&self.state, user).map_or(Ok(stored), Err)
     }
 }

@@ -28,8 +28,12 @@ pub(super) async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageRe
     fields.push(applications(&clients, &directory.record.clients, &now.applications));
     fields.extend(terms(&now));
     fields.extend(is_active.then(|| {
-        Field::check("delete-hashes", "Delete the password hashes of removed groups", false)
-            .hint("Their members cannot sign in again until the directory responds.")
+        Field::check(
+            "delete-hashes",
+            "Delete password hashes that the plan no longer covers",
+            false,
+        )
+        .hint("These users cannot sign in again until the directory responds.")
     }));
     let (form, edit) = Form::editing(&cx, fields);
     let view = View::new(format!("Edit outage plan for {name}"))
@@ -44,7 +48,7 @@ pub(super) async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageRe
             && is_active
             && !cx.form().has("delete-hashes")
         {
-            let reason = format!("an emergency is active. {loss} Confirm this, or keep the groups");
+            let reason = format!("an emergency is active. {loss} Confirm this, or undo the change");
             return Err(PageError::refused(reason).in_field("delete-hashes"));
         }
         cx.call(SetOutagePlan { name: name.clone(), body }).await?;
