@@ -92,7 +92,7 @@ impl Sample {
 
     fn push(&mut self, mut event: Event) -> usize {
         event.index = self.events.len() as u64;
-        event.time = event.index * 1_000;
+        event.time = self.events.last().map_or(0, |last| last.time + 1_000);
         self.events.push(event);
         self.events.len() - 1
     }
