@@ -9,9 +9,7 @@ use crate::node::NodeId;
 use crate::persistent_map::OrdMap;
 use crate::sealed::Sealed;
 use crate::state::State;
-use crate::time::Timestamp;
-
-const HOUR_MS: u64 = 60 * 60 * 1000;
+use crate::time::{HOUR_MS, Timestamp};
 
 /// How often the nodes write backups.
 #[derive(Clone, Debug, PartialEq, Eq)]

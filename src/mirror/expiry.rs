@@ -8,12 +8,11 @@ use std::time::Duration;
 
 use watchword_backup::MirroredKind;
 use watchword_base::clock;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{HOUR_MS, Timestamp};
 
 use crate::Result;
 use crate::store::Store;
 
-const HOUR_MS: u64 = 60 * 60 * 1000;
 /// A base needs the journals that began this long before it. A node begins one every hour.
 pub(crate) const JOURNAL_OVERLAP_MS: u64 = 2 * HOUR_MS;
 /// The most that a pause between two arrivals counts for.

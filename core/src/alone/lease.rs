@@ -13,10 +13,8 @@ use crate::mutant::Mutant;
 use crate::node::NodeId;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
-use crate::time::Timestamp;
+use crate::time::{HOUR_MS, Timestamp};
 use crate::user::User;
-
-const HOUR_MS: u64 = 60 * 60 * 1000;
 
 /// What an administrator allows a site that is cut off.
 #[derive(Clone, Debug, PartialEq, Eq)]

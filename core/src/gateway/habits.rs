@@ -5,9 +5,8 @@
 
 use std::sync::Arc;
 
-use crate::time::{DAY_MS, Timestamp};
+use crate::time::{DAY_MS, HOUR_MS, Timestamp};
 
-const HOUR_MS: u64 = DAY_MS / 24;
 const WEEK_HOURS: usize = 7 * 24;
 
 /// A level of activity for each hour of the week. It takes no memory while all are zero.

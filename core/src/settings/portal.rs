@@ -5,10 +5,9 @@ use std::sync::Arc;
 
 use super::{Kind, Setting, Settings, Value};
 use crate::limits::{ENROLMENT_MS, SESSION_MS_MAX, USER_DEVICES_MAX};
+use crate::time::MINUTE_MS;
 use crate::user::User;
 use crate::user::self_service::Offer;
-
-const MINUTE_MS: u64 = 60_000;
 
 /// How the pages look, for everybody.
 pub(super) const LOOK: &[Setting] = &[

@@ -3,13 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use watchword_admin_kit::history::statistics::by_hour::HOUR_MS;
 use watchword_admin_kit::history::statistics::{FraudReport, FraudSubject, StatisticsCache};
 use watchword_api::{AlertCode, AlertView};
 use watchword_base::clock::rfc3339;
 use watchword_core::access::role::UserScope;
 use watchword_core::state::State;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{HOUR_MS, Timestamp};
 
 /// How long an alert lasts that nobody dismisses. An upgrade must not bring back a year of reports.
 const OPEN_MS_MAX: u64 = 30 * 24 * HOUR_MS;

@@ -16,7 +16,7 @@ mod this_node;
 
 use std::collections::BTreeMap;
 
-use watchword_admin_kit::history::statistics::by_hour::{HOUR_MS, HourlyCounts};
+use watchword_admin_kit::history::statistics::by_hour::HourlyCounts;
 use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{
     self as api, AlertCode, AlertKind, AlertView, LeaseState, LeaseView, StatusView,
@@ -28,7 +28,7 @@ use watchword_core::login::attempt::{Attempts, Verdict};
 use watchword_core::node::{Node, NodeId};
 use watchword_core::outbox::address_digest as digest;
 use watchword_core::state::State;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{HOUR_MS, Timestamp};
 use watchword_domain_applications::api_key::owner;
 use watchword_domain_applications::gateway::{alert, fault_alert, secret};
 use watchword_domain_applications::logout::alert::overdue_alerts;

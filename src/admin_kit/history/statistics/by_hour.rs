@@ -8,14 +8,12 @@ use watchword_core::history::record::Record;
 use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::login::attempt::{Acceptance, Asker, Attempt, Reason, Verdict};
 use watchword_core::state::State;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{HOUR_MS, MINUTE_MS, Timestamp};
 use watchword_core::user::device::Phone;
 
 use super::by_gap::GapCounts;
 use super::recent_attempts::RecentAttempts;
 
-pub const HOUR_MS: u64 = 3_600_000;
-const MINUTE_MS: u64 = 60_000;
 /// A login that goes on after so many attempts of others counts twice. They take 6 MB.
 const RECENT_MAX: usize = 131_071;
 

@@ -280,8 +280,8 @@ pub(crate) mod tests {
     use watchword_core::id::RequestId;
     use watchword_core::login::attempt::Acceptance;
 
-    use super::by_hour::HOUR_MS;
     use super::*;
+    use watchword_core::time::HOUR_MS;
 
     pub(crate) fn login(number: u64, hour: u64, asker: Asker, verdict: Verdict) -> Record {
         let (time, request, user) =

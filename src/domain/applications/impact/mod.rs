@@ -13,7 +13,6 @@ use std::time::Duration;
 use watchword_admin_kit::caller::entry_size;
 use watchword_admin_kit::caller::owner::Transition;
 use watchword_admin_kit::history::audit::first_since;
-use watchword_admin_kit::history::statistics::by_hour::HOUR_MS;
 use watchword_admin_kit::{AdminError, Caller, Handler, Repetition, Result};
 use watchword_api::{self as api, IMPACT_DAYS, ImpactQuery, ImpactReport, ImpactStatus};
 use watchword_auth::look_up_accounts;
@@ -24,7 +23,7 @@ use watchword_core::client::{CONSOLE, Client, PORTAL};
 use watchword_core::command::Checkpoint;
 use watchword_core::id::ClientId;
 use watchword_core::state::State;
-use watchword_core::time::{DAY_MS, Timestamp};
+use watchword_core::time::{DAY_MS, HOUR_MS, Timestamp};
 
 use self::cases::Selection;
 use self::report::Comparison;

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use watchword_admin_kit::history::NodeHistory;
-use watchword_admin_kit::history::statistics::by_hour::{HOUR_MS, HourlyCounts};
+use watchword_admin_kit::history::statistics::by_hour::HourlyCounts;
 use watchword_admin_kit::search::covered;
 use watchword_admin_kit::search::index::SearchIndex;
 use watchword_admin_kit::user::calling_code::country_of;
@@ -15,7 +15,7 @@ use watchword_core::access::role::UserScope;
 use watchword_core::history::retention::Log;
 use watchword_core::login::attempt::Reason;
 use watchword_core::state::State;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{HOUR_MS, Timestamp};
 
 use crate::Reports;
 

@@ -8,7 +8,6 @@ use watchword_admin_kit::history::attempt::{
     ShownApplication, find_logged_client, last_client_name,
 };
 use watchword_admin_kit::history::audit::first_since;
-use watchword_admin_kit::history::statistics::by_hour::HOUR_MS;
 use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
     self as api, ApplicationCount, DayCount, MethodCount, MethodCoverage, OverviewReport,
@@ -23,7 +22,7 @@ use watchword_core::id::ClientId;
 use watchword_core::report::coverage::Coverage;
 use watchword_core::report::totals::{Day, Totals};
 use watchword_core::state::State;
-use watchword_core::time::{DAY_MS, Timestamp};
+use watchword_core::time::{DAY_MS, HOUR_MS, Timestamp};
 use watchword_delivery::calendar;
 
 use super::now;

@@ -16,7 +16,7 @@ use watchword_core::command::{AdvanceOrder, OrderStep};
 use watchword_core::https::{Acme, AcmeChallenge, Https, OrderFailure};
 use watchword_core::limits::HTTPS_CHAIN_BYTES_MAX;
 use watchword_core::sealed::Sealed;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{MINUTE_MS, Timestamp};
 use watchword_keys::Owner;
 use watchword_keys::certificate::{
     AcmeKey, CertificateDefect, UploadError, UploadedCertificate, end, is_for,
@@ -34,7 +34,6 @@ const RETRY: Duration = Duration::from_secs(5);
 const NODES_WAIT: Duration = Duration::from_secs(10);
 /// How far the authority's clock may be ahead, in milliseconds. Some begin a certificate at once.
 const CLOCK_AHEAD_MS: u64 = 5_000;
-const MINUTE_MS: u64 = 60_000;
 /// The longest pause after a failure, and the longest that an authority can ask for.
 const PAUSE_MS_MAX: u64 = 6 * 60 * MINUTE_MS;
 const ASKED_PAUSE_MS_MAX: u64 = 7 * 24 * 60 * MINUTE_MS;

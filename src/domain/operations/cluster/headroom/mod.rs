@@ -3,7 +3,6 @@
 mod estimate;
 
 use futures::future::join_all;
-use watchword_admin_kit::history::statistics::by_hour::HOUR_MS;
 use watchword_admin_kit::{Caller, Handler, Result};
 use watchword_api::{self as api, BusiestMinute, HeadroomView};
 use watchword_auth::NodeSpeed;
@@ -13,7 +12,7 @@ use watchword_cluster::off_thread;
 use watchword_core::client::{CONSOLE, PORTAL, Source};
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{HOUR_MS, Timestamp};
 
 use self::estimate::Workload;
 use super::per_node::speed_of;
