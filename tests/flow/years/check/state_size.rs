@@ -3,6 +3,9 @@
 use anyhow::{Result, ensure};
 use watchword_base::clock;
 use watchword_core::State;
+use watchword_core::format::Format;
+use watchword_core::history::record::Record;
+use watchword_core::login::attempt::Attempt;
 
 use crate::years::calendar::DAY_MS;
 use crate::years::company::Company;
@@ -15,8 +18,6 @@ const SETTLED_DAY_MAX: u32 = 800;
 /// Users, grants and blocks of sign-ins come and go.
 const VARIATION_PERCENT: usize = 15;
 const SEGMENT_BYTES: usize = 90;
-/// What a recent sign-in takes for its user and addresses, until they are removed after 90 days.
-const NAME_BYTES: usize = 42;
 /// About three rows.
 const TOTALS_BYTES_A_DAY: usize = 40;
 
@@ -30,11 +31,10 @@ pub(super) async fn check(company: &mut Company) -> Result<()> {
     let oldest_ms = segments.first().map_or(0, |(_, it)| clock::now().ms_since(it.since));
     ensure!(oldest_ms < u64::from(SETTLED_DAY) * DAY_MS, "the audit log does not expire");
     // A few late shifts fill the whole record with sign-ins that still have their names.
-    let named = company.at.look(|state| {
-        let attempts = state.attempts();
-        attempts.iter_from(attempts.expired()).count()
-    });
-    let size = company.totals.state_bytes - segments.len() * SEGMENT_BYTES - named * NAME_BYTES;
+    let names: usize = company
+        .at
+        .look(|state| state.attempts().iter_from(0).map(|(_, attempt)| name_bytes(attempt)).sum());
+    let size = company.totals.state_bytes - segments.len() * SEGMENT_BYTES - names;
     company.story.add(None, &format!("the state has {size} bytes"));
     // A restore drops grants and recent requests, so the state is smaller than usual for a while.
     let is_refilled = company.restored.is_none_or(|day| company.day - day >= EVERY_DAYS);
@@ -49,4 +49,21 @@ pub(super) async fn check(company: &mut Company) -> Result<()> {
         ensure!(company.day < SETTLED_DAY_MAX, "too few sign-ins to check the state's size");
     }
     Ok(())
+}
+
+/// What a recent sign-in takes for its user, names and addresses, which are removed after 90 days.
+fn name_bytes(attempt: &Attempt) -> usize {
+    let anonymous = Attempt {
+        user: None,
+        username: Default::default(),
+        remote: Default::default(),
+        browser: Default::default(),
+        gateway: None,
+        ..attempt.clone()
+    };
+    encoded_bytes(attempt.clone()) - encoded_bytes(anonymous)
+}
+
+fn encoded_bytes(attempt: Attempt) -> usize {
+    Record::Attempt { number: 0, attempt }.encode(Format::NEWEST).len()
 }
