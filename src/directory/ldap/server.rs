@@ -61,6 +61,8 @@ pub(super) struct Server {
     /// Idle connections for binds. Each serves one bind at a time (RFC 4511 section 4.2.1).
     idle: Mutex<Vec<IdleConnection>>,
     searcher: SearchConnection,
+    /// The connection of [`Self::test_recovery`], while that runs.
+    recovery: SearchConnection,
     account_bind: Mutex<Option<AccountBind>>,
     health: ServerHealth,
     /// Until when it counts as up, in milliseconds of the monotonic clock.
@@ -104,8 +106,18 @@ impl Server {
         dial: Dial,
         timeout: Duration,
     ) -> Self {
-        let (idle, searcher, account_bind, health, up_until) = Default::default();
-        Self { address, tls, dial, timeout, idle, searcher, account_bind, health, up_until }
+        Self {
+            address,
+            tls,
+            dial,
+            timeout,
+            idle: Mutex::default(),
+            searcher: SearchConnection::default(),
+            recovery: SearchConnection::default(),
+            account_bind: Mutex::default(),
+            health: ServerHealth::default(),
+            up_until: AtomicU64::default(),
+        }
     }
 
     /// Whether it is at this host and port.
@@ -143,6 +155,9 @@ impl Server {
 
     /// Fails if a server that has stopped answering sign-ins still answers no bind, be it of `account` or
     /// anonymous. It may answer searches all the same, and each user's password would be lost there.
+    ///
+    /// The account's password may have changed since the shared search connection was bound. So sign-ins share
+    /// one test, and do not repeat a rejected one at once, or the directory would lock the account.
     pub(super) async fn test_recovery(
         &self,
         account: Option<(&str, &str)>,
@@ -150,9 +165,25 @@ impl Server {
         if self.health.answers_logins() {
             return Ok(());
         }
-        let (name, password) = account.unwrap_or_default();
-        let ldap = self.channel_as(None).await?;
-        self.answered(ldap.bind(name, password)).await.map(drop)
+        match self.recovery.get(|| self.channel_after_bind(account)).await {
+            Ok(tested) => self.recovery.forget(&tested).await,
+            // A rejection is an answer, too.
+            Err(ServerError::Shared(error)) if matches!(*error, ServerError::Account { .. }) => {}
+            Err(error) => return Err(error),
+        }
+        Ok(())
+    }
+
+    /// Like [`Self::channel_as`], but without an account it sends an anonymous bind, which may be refused.
+    async fn channel_after_bind(
+        &self,
+        account: Option<(&str, &str)>,
+    ) -> Result<Channel, ServerError> {
+        let ldap = self.channel_as(account).await?;
+        if account.is_none() {
+            self.answered(ldap.bind("", "")).await?;
+        }
+        Ok(ldap)
     }
 
     /// Opens a connection to a server that answers. One that hangs still accepts connections.
@@ -565,6 +596,25 @@ mod tests {
         server.idle().iter_mut().for_each(|idle| idle.answered -= SURPLUS_LIFETIME);
         bind().await.expect("bound");
         assert_eq!(server.idle().len(), IDLE_MAX);
+    }
+
+    #[tokio::test]
+    async fn recovery_test_takes_any_answer_and_repeats_no_rejected_service_account() {
+        const READER: Option<(&str, &str)> = Some(("reader", "a password"));
+        // Success, invalidCredentials, busy and inappropriateAuthentication.
+        for (account, code, binds) in
+            [(READER, 0, 2), (READER, 49, 1), (READER, 51, 1), (None, 48, 2)]
+        {
+            let stand_in = FakeServer::start(move |_, _| says(code)).await;
+            let server = server_at(&stand_in, Duration::from_secs(60));
+            let unanswered: Result<(), _> = Err(ServerError::Unanswered(server.to_string()));
+            server.note(clock::monotonic(), &unanswered);
+            for _ in 0..2 {
+                let burst = (0..10).map(|_| server.test_recovery(account));
+                futures::future::try_join_all(burst).await.expect("the server has answered");
+            }
+            assert_eq!(stand_in.binds().len(), binds, "result code {code}");
+        }
     }
 
     #[tokio::test]
