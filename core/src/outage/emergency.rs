@@ -6,11 +6,11 @@
 use super::{OutagePlan, OutageStart};
 use crate::id::DirectoryId;
 use crate::state::State;
-use crate::time::Timestamp;
+use crate::time::{HOUR_MS, Timestamp};
 use crate::time_correction::Shift;
 
 /// A directory that fails again within this time after its return is still in the same outage.
-pub const SAME_OUTAGE_MS: u64 = 60 * 60 * 1000;
+const SAME_OUTAGE_MS: u64 = HOUR_MS;
 
 /// The time in which the plan of a directory applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

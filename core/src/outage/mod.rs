@@ -16,14 +16,14 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 pub use self::access::OutageObstacle;
-pub use self::emergency::{Emergency, EmergencyEnd, EndCause, SAME_OUTAGE_MS};
+pub use self::emergency::{Emergency, EmergencyEnd, EndCause};
 pub use self::password::StoredPassword;
 pub(crate) use self::password::{Barrier, StoredPasswords};
 use crate::client::{Client, ClientKind};
 use crate::id::{ClientId, DirectoryId, GroupId, UserId};
 use crate::persistent_map::OrdMap;
 use crate::state::State;
-use crate::time::{DAY_MS, Timestamp};
+use crate::time::{DAY_MS, HOUR_MS, Timestamp};
 use crate::time_correction::Shift;
 use crate::user::User;
 
@@ -82,7 +82,7 @@ impl OutagePlan {
 
     /// When an emergency that began at `since` is over.
     pub(crate) fn end_after(&self, since: Timestamp) -> Timestamp {
-        since.plus_ms(u64::from(self.hours) * (DAY_MS / 24))
+        since.plus_ms(u64::from(self.hours) * HOUR_MS)
     }
 
     pub(crate) fn covers(&self, state: &State, user: &User) -> bool {

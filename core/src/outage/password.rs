@@ -12,12 +12,12 @@ use crate::persistent_map::OrdMap;
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::sync::{SourceLink, Standing};
-use crate::time::Timestamp;
+use crate::time::{HOUR_MS, Timestamp};
 use crate::time_correction::Shift;
 use crate::user::User;
 
 /// How long Active Directory still accepts the old password after a change (`OldPasswordAllowedPeriod`).
-const OLD_PASSWORD_MS: u64 = 60 * 60 * 1000;
+const OLD_PASSWORD_MS: u64 = HOUR_MS;
 
 /// A password that a directory has verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -165,9 +165,9 @@ impl State {
     /// Deletes the stored password if the user `id`, who was `earlier`, has left the groups of a plan.
     pub(crate) fn follow_outage_groups(&mut self, id: UserId, earlier: &User) {
         let Some(user) = self.user(id) else { return };
-        let mut plans = self.outage_plans().filter(|(_, plan)| plan.covers(self, earlier));
-        let has_left = plans.any(|(_, plan)| !user.enabled || !plan.covers(self, user));
-        drop(plans);
+        let has_left = self.outage_plans().any(|(_, plan)| {
+            plan.covers(self, earlier) && (!user.enabled || !plan.covers(self, user))
+        });
         if has_left {
             self.outages.passwords.forget(id);
         }
