@@ -2,6 +2,7 @@
 //!
 //! If it is right, the examination goes on with the second factor.
 
+use std::iter;
 use std::time::Duration;
 
 use watchword_core::client::Source;
@@ -224,14 +225,17 @@ impl Verifier {
             directory.name, reply.answer
         ));
         let (answer, first) = self.directory_finding(request, (id, directory), &reply);
-        // Anybody can type an alias that the directory does not know.
-        let is_gone = answer == Answer::Unknown
-            && (entry.is_some() || name.eq_ignore_ascii_case(user.name.as_str()));
+        let is_gone = answer == Answer::Unknown && entry.is_some();
         let has_expired = answer == Answer::Right && (reply.is_grace || reply.answer != answer);
         if is_gone || has_expired {
             self.keeper.note_unusable(context.id, id);
         } else if answer == Answer::Wrong {
             self.keep_password(context, id, split, answer)?;
+        } else if let (Answer::Unknown, Some(readings)) = (answer, &readings) {
+            // Anybody can type a spelling that the directory does not know, so it takes the user's own password.
+            for reading in iter::once(&readings.first).chain(&readings.second) {
+                self.keep_password(context, id, Some(reading), Answer::Wrong)?;
+            }
         }
         let Reply { identity, said: reply_attributes, continuation, .. } = reply;
         if answer == Answer::Right

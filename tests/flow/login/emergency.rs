@@ -208,6 +208,21 @@ fn leaver_who_has_tried_the_directory_gains_nothing_by_cutting_it_off() {
 }
 
 #[test]
+fn stranger_deletes_no_hash_under_a_spelling_that_the_directory_does_not_know() {
+    flow(async |at| {
+        let company = Company::new(&at, OutageStart::Automatic).await;
+        // To Watchword, all these names mean Jo.
+        company.directory.set_password("jö", &ldap_password("jo"));
+        company.directory.know_only_listed();
+        let serial = company.serial().await;
+        for name in ["jo", "JO", "jó"] {
+            assert_eq!(company.vpn.try_login(name, "a guess,123456").await, Some(Rejected));
+            assert_eq!(company.serial().await, serial, "{name}");
+        }
+    });
+}
+
+#[test]
 #[ignore = "slow"]
 fn directory_that_answers_in_any_way_starts_no_emergency() {
     let slow = LdapMood::Slow(Duration::from_secs(20));
