@@ -76,7 +76,7 @@ pub use watchword_core::settings::{Kind as SettingKind, Setting};
 pub use watchword_core::user::attribute::{GIVEN_NAME, SURNAME};
 pub use watchword_core::user::self_service::Offer;
 pub use wire::{Blank, FurtherError, InvalidRequest, RequestParts, UnexpectedAnswer};
-pub use wording::{listed, quoted};
+pub use wording::{counted, listed, quoted};
 
 /// Where the API is, at a node's socket and at its HTTPS ports.
 pub const SDK_PATH: &str = "/MultiFactorAuthWebServiceSdk/v1";

@@ -19,6 +19,12 @@ pub fn listed(items: impl IntoIterator<Item = impl Display>, last: &str) -> Stri
     }
 }
 
+/// Formats a count: `1 user`, `2 users`.
+pub fn counted<N: Display + PartialEq + From<u8>>(number: N, noun: &str) -> String {
+    let ending = if number == N::from(1) { "" } else { "s" };
+    format!("{number} {noun}{ending}")
+}
+
 /// The word, quoted for a shell if it needs that.
 pub fn quoted(word: &str) -> String {
     let is_plain = |letter: char| letter.is_alphanumeric() || "/._-+".contains(letter);
@@ -31,6 +37,12 @@ pub fn quoted(word: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn one_thing_is_not_many() {
+        let said = [0_usize, 1, 2].map(|number| counted(number, "user"));
+        assert_eq!(said, ["0 users", "1 user", "2 users"]);
+    }
 
     #[test]
     fn a_list_reads_as_a_sentence_however_long_it_is() {

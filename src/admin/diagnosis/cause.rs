@@ -26,8 +26,10 @@ pub(super) enum Effect {
     Delivery(Medium),
     /// Those through these gateways.
     Gateways(Vec<FailingGateway>),
-    /// Those of these users.
+    /// All of these users' sign-ins.
     Users(BTreeSet<UserId>),
+    /// The sign-ins with these numbers.
+    SignIns(BTreeSet<u64>),
 }
 
 impl Effect {
@@ -130,10 +132,4 @@ impl Cause {
 fn sentence(text: &str) -> String {
     let end = if text.ends_with(['.', '?']) { "" } else { "." };
     format!("{}{end}", escaped(text))
-}
-
-/// Such as "1 user" or "3 users".
-pub(super) fn counted<N: Display + PartialEq + From<u8>>(number: N, noun: &str) -> String {
-    let ending = if number == N::from(1) { "" } else { "s" };
-    format!("{number} {noun}{ending}")
 }

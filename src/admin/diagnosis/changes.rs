@@ -94,7 +94,7 @@ impl RecentChanges {
 
     fn add(&mut self, change: Change, user: Option<UserId>) {
         let is_wanted = match change.event.user {
-            Some(_) => change.event.user == user,
+            Some(_) => change.event.user == user && !change.event.is_export(),
             None => change.is_of_configuration(),
         };
         if change.event.action == "user.leave" && change.touches(&["enabled"]) {

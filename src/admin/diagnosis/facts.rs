@@ -52,10 +52,7 @@ impl Period {
 
 impl fmt::Display for Period {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.minutes {
-            1 => f.write_str("the last minute"),
-            minutes => write!(f, "the last {minutes} minutes"),
-        }
+        f.write_str(&api::last_minutes(self.minutes))
     }
 }
 

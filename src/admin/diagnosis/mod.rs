@@ -14,11 +14,11 @@ mod tables;
 
 use watchword_admin_kit::{AdminError, Caller, Handler, Result};
 use watchword_api::{
-    self as api, DIAGNOSIS_MINUTES, DIAGNOSIS_MINUTES_MAX, DiagnosisView, Operation as _,
+    self as api, DIAGNOSIS_MINUTES, DIAGNOSIS_MINUTES_MAX, DiagnosisView, Operation as _, counted,
 };
 use watchword_base::compiled_here;
 
-use self::cause::{Cause, counted};
+use self::cause::Cause;
 use self::changes::RecentChanges;
 use self::collect::ClusterReport;
 use self::facts::{Facts, Period, Reader};

@@ -44,8 +44,8 @@ pub(super) fn traffic(facts: &Facts<'_>, causes: &[Cause]) -> Traffic {
     if !facts.reader.sees_everybody {
         return Traffic::default();
     }
-    let mut rows = BTreeMap::<RadiusGateway, Row>::new();
-    rows.extend(facts.state.active_gateways(facts.period.now).map(|it| (it, Row::default())));
+    let active = facts.state.active_gateways(facts.period.now);
+    let mut rows: BTreeMap<RadiusGateway, Row> = active.map(|it| (it, Row::default())).collect();
     for (gateway, traffic) in &facts.traffic.gateways {
         let counts = counts_of(facts.period, traffic);
         if counts.sum() > 0 {
@@ -98,7 +98,7 @@ fn add_drops(
 
 fn worst_first(facts: &Facts<'_>, rows: BTreeMap<RadiusGateway, Row>) -> Traffic {
     let mut rows: Vec<_> = rows.into_iter().collect();
-    rows.sort_by_key(|(_, row)| {
+    rows.sort_by_cached_key(|(_, row)| {
         (
             row.fault.is_none(),
             row.health(),

@@ -16,9 +16,6 @@ macro_rules! cause_codes {
         }
 
         impl CauseCode {
-            /// Every code that this release sends.
-            pub const ALL: &[Self] = &[$(Self::$variant),+];
-
             /// The cause in a few words.
             pub fn title(self) -> &'static str {
                 match self {

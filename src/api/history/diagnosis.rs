@@ -237,7 +237,8 @@ impl DiagnosisView {
     }
 }
 
-fn last_minutes(minutes: u32) -> String {
+/// A period for a sentence, such as "the last 15 minutes".
+pub fn last_minutes(minutes: u32) -> String {
     match minutes {
         1 => "the last minute".to_owned(),
         _ => format!("the last {minutes} minutes"),

@@ -4,7 +4,6 @@
 //! Each function escapes control characters ([`watchword_base::output`]), so no command has to think
 //! of that. Nothing else may print: clippy and `tests/tidy` check it.
 
-use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::os::fd::AsFd;
@@ -15,6 +14,7 @@ use qrcode::QrCode;
 use qrcode::render::unicode::Dense1x2;
 use serde::Serialize;
 use serde_json::Value;
+pub use watchword_api::counted;
 use watchword_base::output::csv::{self, Cell, Dialect};
 use watchword_base::output::{escaped, escaped_lines, json};
 
@@ -260,12 +260,6 @@ fn write_error(text: &str) {
     drop(io::stderr().write_all(text.as_bytes()));
 }
 
-/// Formats a count: `1 user`, `2 users`.
-pub fn counted<N: Display + PartialEq + From<u8>>(number: N, noun: &str) -> String {
-    let ending = if number == N::from(1) { "" } else { "s" };
-    format!("{number} {noun}{ending}")
-}
-
 /// Creates a progress bar up to `length`. `behind` is the text after it, as a template of
 /// indicatif. Without a terminal, nothing is drawn.
 pub fn progress_bar(length: u64, behind: &str) -> ProgressBar {
@@ -279,15 +273,4 @@ pub fn progress_bar(length: u64, behind: &str) -> ProgressBar {
         bar.set_style(style);
     }
     bar
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn one_thing_is_not_many() {
-        let said = [0_usize, 1, 2].map(|number| counted(number, "user"));
-        assert_eq!(said, ["0 users", "1 user", "2 users"]);
-    }
 }

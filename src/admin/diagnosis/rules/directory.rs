@@ -2,7 +2,7 @@
 
 use watchword_api::{
     AlertCode, AlertView, CauseCode, DependencyKind, DependencyView, HealthLevel, Permission,
-    Remedy, quoted,
+    Remedy, counted, quoted,
 };
 use watchword_auth::{Condition, DirectoryHealth};
 use watchword_base::clock::rfc3339;
@@ -10,7 +10,7 @@ use watchword_base::output::escaped;
 use watchword_core::id::{DirectoryId, UserId};
 use watchword_core::node::NodeId;
 
-use crate::diagnosis::cause::{Cause, Effect, counted};
+use crate::diagnosis::cause::{Cause, Effect};
 use crate::diagnosis::collect::directories_in_use;
 use crate::diagnosis::facts::Facts;
 

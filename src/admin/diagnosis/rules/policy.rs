@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use watchword_api::{CauseCode, ReasonCode, Remedy};
 use watchword_core::client::Client;
-use watchword_core::id::{ClientId, UserId};
+use watchword_core::id::ClientId;
 use watchword_core::time::Timestamp;
 
 use crate::diagnosis::cause::{Cause, Effect};
@@ -52,17 +52,18 @@ const INPUT: Criterion = Criterion {
 /// How the latest sign-in of each user has ended, during some time.
 struct Outcomes {
     users: usize,
-    denied: BTreeMap<UserId, ReasonCode>,
+    /// By the number of the sign-in.
+    denied: BTreeMap<u64, ReasonCode>,
 }
 
 impl Outcomes {
     /// `sign_ins` has the oldest first.
     fn of(sign_ins: &[SignIn<'_>], criterion: &Criterion) -> Self {
-        let mut latest = BTreeMap::new();
-        latest.extend(sign_ins.iter().filter_map(|it| Some((it.attempt.user?, it.code()))));
-        let users = latest.len();
-        latest.retain(|_, code| criterion.reasons.contains(code));
-        Self { users, denied: latest }
+        let mut latest = BTreeMap::<_, &SignIn<'_>>::new();
+        latest.extend(sign_ins.iter().filter_map(|it| Some((it.attempt.user?, it))));
+        let denied = latest.values().filter(|it| criterion.reasons.contains(&it.code()));
+        let denied = denied.map(|it| (it.number, it.code())).collect();
+        Self { users: latest.len(), denied }
     }
 
     fn is_half_denied(&self) -> bool {
@@ -150,7 +151,7 @@ fn cause(client: &Client, now: Outcomes) -> Option<Cause> {
     );
     let cause = Cause::new(CauseCode::PolicyDenies, name, &text)
         .with_remedy(Remedy::ReviewApplication { application: name.to_string() });
-    Some(cause.with_effect(Effect::Users(now.denied.into_keys().collect())))
+    Some(cause.with_effect(Effect::SignIns(now.denied.into_keys().collect())))
 }
 
 /// The newest change before which things were better than `now`.

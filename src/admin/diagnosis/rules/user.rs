@@ -1,19 +1,19 @@
 //! Why one user cannot sign in.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 
 use watchword_admin_kit::history::attempt;
-use watchword_api::{CauseCode, Medium, ReasonCode, SignInStage};
+use watchword_api::{CauseCode, Medium, ReasonCode, SignInStage, counted};
 use watchword_auth::{DroppedCaller, Misconfiguration};
 use watchword_base::clock::rfc3339;
 use watchword_core::gateway::GatewayFaultCause;
-use watchword_core::id::UserId;
 use watchword_core::time::Timestamp;
 use watchword_domain_applications::gateway::fault_alert::next_step;
 
 use super::account::{closed_account, resync_advice, unknown_user};
 use super::directory::plan_coverage;
-use crate::diagnosis::cause::{Cause, Effect, counted};
+use crate::diagnosis::cause::{Cause, Effect};
 use crate::diagnosis::facts::{Facts, SignIn};
 use crate::diagnosis::spelling::is_mistyped;
 use crate::diagnosis::subject::Subject;
@@ -88,7 +88,7 @@ impl Inquiry<'_> {
             return false;
         };
         let Some(user) = self.facts.state.user(id) else { return false };
-        let is_leaver = |it: &Cause| it.code() == CauseCode::SyncDisabledUsers && affects(it, id);
+        let is_leaver = |it: &Cause| matches!(&it.effect, Effect::Users(all) if all.contains(&id));
         if self.blame(is_leaver, &format!("User {name} is among them")) {
             return true;
         }
@@ -135,9 +135,12 @@ impl Inquiry<'_> {
         let mut has_struck = false;
         let name = &self.subject.name;
         let mut unexplained = Vec::new();
+        let mut counts = BTreeMap::<IpAddr, u64>::new();
         for drop in drops {
-            let alike = drops.iter().filter(|it| it.address == drop.address);
-            let count: u64 = alike.map(|it| u64::from(it.count)).sum();
+            *counts.entry(drop.address).or_default() += u64::from(drop.count);
+        }
+        for drop in drops {
+            let count = counts.get(&drop.address).copied().unwrap_or_default();
             let detail = format!("This includes {} for {name}", counted(count, "request"));
             let is_over = latest.is_some_and(|it| it.time() >= drop.last);
             let is_outage = |cause: &Cause| {
@@ -233,10 +236,6 @@ fn drop_advice(facts: &Facts<'_>, drop: &DroppedCaller) -> &'static str {
     }
 }
 
-fn affects(cause: &Cause, user: UserId) -> bool {
-    matches!(&cause.effect, Effect::Users(users) if users.contains(&user))
-}
-
 /// Whether the failure of `sign_in` is a consequence of `cause`.
 fn explains(facts: &Facts<'_>, cause: &Cause, sign_in: &SignIn<'_>) -> bool {
     let client = facts.state.client(sign_in.client);
@@ -248,7 +247,7 @@ fn explains(facts: &Facts<'_>, cause: &Cause, sign_in: &SignIn<'_>) -> bool {
         (Effect::Directory(id), ReasonCode::DirectoryUnavailable) => {
             client.is_some_and(|client| client.policy.asks(*id))
         }
-        (Effect::Users(_), _) => sign_in.attempt.user.is_some_and(|user| affects(cause, user)),
+        (Effect::SignIns(numbers), _) => numbers.contains(&sign_in.number),
         (effect, ReasonCode::GatewayBlocked | ReasonCode::ApplicationRemoved) => {
             sign_in.attempt.gateway.as_ref().is_some_and(|it| effect.drops_from(it.address))
         }

@@ -186,7 +186,7 @@ pub(crate) fn follow(
 
 /// Keeps a list from being taken for the records of a ticket.
 pub(super) fn note_ticket(node: &NodeArgs) {
-    if node.ticket.is_some() {
+    if node.ticket.as_deref().is_some_and(|ticket| !ticket.is_empty()) {
         print_note(
             "--ticket does not filter this list; for a ticket's changes, run: watchword audit \
              --with-ticket TEXT",

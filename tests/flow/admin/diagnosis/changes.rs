@@ -44,6 +44,29 @@ fn change_that_denies_many_is_named_until_it_is_undone() {
 }
 
 #[test]
+fn policy_explains_only_the_sign_ins_that_it_has_denied() {
+    flow(async |at| {
+        let vpn = application(&at, "vpn").await;
+        let wifi = application(&at, "wifi").await;
+        let names = staff(&at, 3).await;
+        at.groups(&["empty"]).await;
+        all_sign_in(&vpn, &names, PASSWORD).await;
+        at.edit_client("vpn", |policy| policy.allowed_groups = texts(&["empty"])).await.done();
+        all_sign_in(&vpn, &names, PASSWORD).await;
+        wifi.login("user0", "wrong").await;
+        let view = diagnose_user(&at, "user0").await;
+        assert_eq!(codes(&view), ["user_wrong_password", "policy_denies"]);
+
+        at.edit_client("wifi", |policy| policy.allowed_groups = texts(&["empty"])).await.done();
+        all_sign_in(&wifi, &names, PASSWORD).await;
+        vpn.login("user1", PASSWORD).await;
+        for (name, denying) in [("user0", "wifi"), ("user1", "vpn")] {
+            assert_eq!(diagnose_user(&at, name).await.causes[0].subject, denying);
+        }
+    });
+}
+
+#[test]
 fn users_who_were_denied_before_a_change_are_not_its_effect_and_stand_out_only_if_many() {
     flow(async |at| {
         let vpn = application(&at, "vpn").await;

@@ -223,6 +223,11 @@ fn an_export_is_no_configuration_change_and_is_erased_with_its_user() {
         at.send_with(&read(&key, "/users"), AS_FILE).await;
         assert_eq!(exports(&at).await.len(), 3);
         assert_eq!(at.look(|state| state.configuration_revision()), revision);
+        let query = api::DiagnosisQuery { user: text("quentin"), minutes: None };
+        let diagnosis = at.perform_on_host(api::Diagnose { query }).await.done();
+        let changes = diagnosis.changes.expect("the audit log");
+        assert!(changes.iter().any(|it| it.about == "quentin"), "{changes:?}");
+        assert!(changes.iter().all(|it| !it.action.starts_with("export")), "{changes:?}");
 
         let query = api::Deletion { erase: true };
         at.perform(api::DeleteUser { user: "quentin".to_owned(), query }).await.done();

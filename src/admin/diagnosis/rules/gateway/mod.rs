@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use watchword_auth::{DropRun, Judgement, KnownGateway, judge_gateways};
 use watchword_core::gateway::{GatewayFaultCause, RadiusGateway};
 use watchword_core::id::ClientId;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{MINUTE_MS, Timestamp};
 use watchword_domain_applications::client::requests::sighting::has_gateway_at;
 
 use self::wording::cause;
@@ -22,7 +22,7 @@ const SINGLE_MAX: usize = 3;
 const LIMITS: [&str; 3] = ["too_fast", "goes_round", "reply_too_long"];
 /// So many drops for such a reason are a fault, if the latest is no older than so many milliseconds.
 const LIMIT_DROPS_MIN: u64 = 3;
-const LIMIT_AGE_MAX_MS: u64 = 2 * 60_000;
+const LIMIT_AGE_MAX_MS: u64 = 2 * MINUTE_MS;
 
 /// What is wrong with a gateway.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -117,12 +117,14 @@ fn blocked(facts: &Facts<'_>) -> Vec<Finding> {
 
 /// Gateways through which users have signed in, and that no application has any more.
 fn unconfigured(facts: &Facts<'_>) -> Vec<Finding> {
-    let senders: BTreeSet<_> = (facts.sign_ins.iter())
-        .filter_map(|it| {
-            let address = it.attempt.gateway.as_ref()?.address;
-            Some(RadiusGateway { client: it.client, address })
-        })
-        .collect();
+    let mut senders = BTreeSet::new();
+    for sign_in in &facts.sign_ins {
+        if let Some(sender) = &sign_in.attempt.gateway
+            && facts.traffic.drops.contains_key(&sender.address)
+        {
+            senders.insert(RadiusGateway { client: sign_in.client, address: sender.address });
+        }
+    }
     let finding = |gateway: RadiusGateway| {
         let run = drops(facts, gateway.address, "unknown_client")?;
         let exists = facts.state.client(gateway.client).is_some();
@@ -143,5 +145,6 @@ fn limited(facts: &Facts<'_>) -> Vec<Finding> {
             (is_current && facts.period.drops_of(run) >= LIMIT_DROPS_MIN).then_some(finding)
         })
     };
-    facts.traffic.gateways.keys().copied().filter_map(finding).collect()
+    let all = facts.traffic.gateways.keys().copied();
+    all.filter(|it| facts.traffic.drops.contains_key(&it.address)).filter_map(finding).collect()
 }
