@@ -82,10 +82,10 @@ impl State {
         let rules = self.rules_without_mfa(id, new, self.time);
         let Some(old) = earlier.client(id) else { return !rules.is_empty() };
         let old_rules = earlier.rules_without_mfa(id, old, self.time);
-        let is_password_only = new.policy.second_factor == SecondFactor::None;
+        let is_open_to_more =
+            || admits_more((earlier, old), (self, new)) || has_wider_addresses(old, new);
         rules.iter().any(|rule| !old_rules.iter().any(|known| known.covers(rule)))
-            || (is_password_only && admits_more((earlier, old), (self, new)))
-            || (new.policy.has_password_only_rule() && has_wider_addresses(old, new))
+            || (new.policy.has_password_only_rule() && is_open_to_more())
             || (new.policy.shared != old.policy.shared && self.has_exempt_users(&new.policy))
     }
 
