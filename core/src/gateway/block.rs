@@ -36,7 +36,7 @@ impl GatewayBlocks {
 
     /// The blocks of `address`. This takes one step for each application that has any block.
     pub fn at(&self, address: IpAddr) -> impl Iterator<Item = RadiusGateway> {
-        let first = self.iter().next().map(|it| it.client);
+        let first = self.blocked.get_min().map(|(it, ())| it.client);
         let clients = successors(first, |client| self.client_after(*client));
         clients.map(move |client| RadiusGateway { client, address }).filter(|it| self.has(*it))
     }

@@ -41,13 +41,6 @@ impl Request {
 }
 
 impl Verifier {
-    /// Notes the emergency that covers the sign-in. A lockout or the answer to a prompt ends it before any
-    /// stored password is compared, and its record needs the mark, too.
-    pub(super) fn note_emergency(&self, context: &LoginContext<'_>) {
-        let emergency = self.decider.look(|state| context.situation(state).emergency());
-        context.request.observed().emergency = emergency;
-    }
-
     /// Continues after the directory `id` has failed with `error`: by the stored password if that may replace
     /// it, or else not at all. The emergency ends a moment after the directory returns, so the node checks
     /// that it is still unreachable.

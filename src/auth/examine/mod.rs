@@ -249,8 +249,14 @@ impl Verifier {
         };
         request.trace_step(format_args!("user {} found", context.user.name.as_str()));
         self.note_entrance(&context)?;
-        self.note_emergency(&context);
-        if let Some(denial) = self.decider.look(|state| context.situation(state).early_denial()) {
+        let denial = self.decider.look(|state| {
+            let situation = context.situation(state);
+            // A lockout or the answer to a prompt ends a sign-in before any stored password is compared,
+            // and its record needs the mark, too.
+            request.observed().emergency = situation.emergency();
+            situation.early_denial()
+        });
+        if let Some(denial) = denial {
             self.delay_refusal(request).await?;
             return Ok(failed(Some(context.id), denial.reason()));
         }

@@ -31,8 +31,9 @@ impl Request {
         };
         let Observed { entrance, typed, emergency } = *self.observed();
         let node = Some(decider.node());
-        let names_gateways = || decider.look(|state| state.rules().names_gateways);
-        let gateway = self.gateway.clone().filter(|_| names_gateways());
+        let names_gateway =
+            self.gateway.is_some() && decider.look(|state| state.rules().names_gateways);
+        let gateway = if names_gateway { self.gateway.clone() } else { None };
         let gateway_session = match (&self.gateway_session, user) {
             (Some(description), Some(user)) => {
                 Some(decider.look(|state| with_proven_names(state, description, user)))

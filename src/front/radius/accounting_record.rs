@@ -65,7 +65,10 @@ fn bytes(packet: &Packet<'_>, octets: AttributeType, gigawords: AttributeType) -
 
 fn framed_address(packet: &Packet<'_>) -> Option<IpAddr> {
     let value = packet.first(AttributeType::FRAMED_IP_ADDRESS)?;
-    binary_address(value).filter(|_| !NO_ADDRESSES.iter().any(|none| none == value))
+    if NO_ADDRESSES.iter().any(|none| none == value) {
+        return None;
+    }
+    binary_address(value)
 }
 
 fn framed_ipv6(packet: &Packet<'_>) -> Option<String> {

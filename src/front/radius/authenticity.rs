@@ -29,6 +29,9 @@ pub(super) struct SenderProof {
     pub(super) is_signed: bool,
     /// Whether nobody on the path can have changed the packet.
     pub(super) is_protected: bool,
+    /// Whether only the client can have sent the packet. An unsigned request shows that by a password
+    /// that is text under the secret.
+    pub(super) is_certain: bool,
     /// The mark of the connection in RADIUS/1.1, where two requests may be equal byte by byte.
     /// Zero for all other packets.
     pub(super) connection: ConnectionId,
@@ -36,7 +39,13 @@ pub(super) struct SenderProof {
 
 impl SenderProof {
     fn of_datagram(secret: &Arc<Secret>, is_signed: bool) -> Self {
-        Self { secret: secret.clone(), is_signed, is_protected: is_signed, connection: [0; 16] }
+        Self {
+            secret: secret.clone(),
+            is_signed,
+            is_protected: is_signed,
+            is_certain: is_signed,
+            connection: [0; 16],
+        }
     }
 
     /// Which of the client's secrets the sender of `packet` knows. `None`: nothing in it shows that.
@@ -74,10 +83,10 @@ impl RadsecSession {
         if !self.secret.is_of_version_1_1() {
             // TLS protects the packet. So the client's capabilities do not matter.
             let proof = check_authentic(packet, &self.client, RadiusCapabilities::default)?;
-            return Ok(SenderProof { is_protected: true, ..proof });
+            return Ok(SenderProof { is_protected: true, is_certain: true, ..proof });
         }
         let (secret, connection) = (self.secret.clone(), self.mark);
-        Ok(SenderProof { secret, is_signed: true, is_protected: true, connection })
+        Ok(SenderProof { secret, is_signed: true, is_protected: true, is_certain: true, connection })
     }
 }
 
@@ -175,9 +184,10 @@ fn check_unsigned(
         client.secrets(now).map(|secret| (Plausibility::under(secret, hidden, packet), secret));
     // Among equals, the newest secret wins.
     match secrets.min_by_key(|(plausibility, _)| Reverse(*plausibility)) {
-        Some((Plausibility::Typed | Plausibility::Unicode, secret)) => {
-            Ok(SenderProof::of_datagram(secret, false))
+        Some((Plausibility::Unicode, secret)) => {
+            Ok(SenderProof { is_certain: true, ..SenderProof::of_datagram(secret, false) })
         }
+        Some((Plausibility::Typed, secret)) => Ok(SenderProof::of_datagram(secret, false)),
         Some((Plausibility::Random, _)) | None => Err(DropCause::SecretMismatch),
     }
 }
@@ -197,7 +207,7 @@ fn check_accounting(
         MessageAuthenticator::Absent => false,
         MessageAuthenticator::Invalid => return Err(DropCause::BadMessageAuthenticator),
     };
-    Ok(SenderProof::of_datagram(secret, is_signed))
+    Ok(SenderProof { is_certain: true, ..SenderProof::of_datagram(secret, is_signed) })
 }
 
 #[cfg(test)]

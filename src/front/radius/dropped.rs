@@ -3,16 +3,16 @@
 use std::net::IpAddr;
 
 use watchword_auth::{DroppedRequest, Logins, SecretProof};
-use watchword_base::output::escaped;
 use watchword_base::rate_limit::{RateLimiter, per_second};
 use watchword_base::{clock, text};
-use watchword_core::gateway::{GatewayIdentity, RadiusGateway};
+use watchword_core::gateway::RadiusGateway;
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::{Code, Packet};
 
 use super::client::ClientTable;
 use super::drop_cause::DropCause;
-use super::shared_address::{nas_identifier, proves_secret};
+use super::gateway::claimed_name;
+use super::shared_address::proves_secret;
 
 /// How many packets from unknown addresses are tried with every application's secret, each second.
 const TRIALS_PER_SECOND: u32 = 10;
@@ -79,9 +79,11 @@ impl DropRecorder {
                 && client.secrets(now).any(|secret| proves_secret(packet, secret))
         });
         let mut clients: Vec<_> = proven.map(|client| client.id).collect();
+        if clients.is_empty() {
+            return None;
+        }
         clients.sort();
         clients.truncate(PROVEN_CLIENTS_MAX);
-        let name = GatewayIdentity::stored_name(&escaped(&nas_identifier(packet)));
-        (!clients.is_empty()).then_some(SecretProof { clients, name })
+        Some(SecretProof { clients, name: claimed_name(packet) })
     }
 }

@@ -2,14 +2,14 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use smol_str::SmolStr;
 use watchword_auth::{FirstRequest, ReceivedReport, SecretAge};
 use watchword_base::clock;
 use watchword_base::output::escaped;
 use watchword_core::gateway::{
-    AccountingEvent, GatewayIdentity, RadiusGateway, SessionAttribute, SessionDescription,
-    SignInKey,
+    AccountingEvent, GatewayIdentity, GatewayReport, RadiusGateway, SessionAttribute,
+    SessionDescription, ShownSecret, SignInKey,
 };
-use watchword_core::gateway::{GatewayReport, ShownSecret};
 use watchword_core::id::RequestId;
 use watchword_core::sha256::sha256;
 use watchword_radius::attribute::AttributeType;
@@ -44,8 +44,13 @@ pub(super) fn identity(
     let nas_address = v4
         .filter(|address| !address.is_unspecified())
         .or_else(|| packet.first(AttributeType::NAS_IPV6_ADDRESS).and_then(binary_address));
-    // Escaped here, so that the name which people see is the one that a filter finds.
-    GatewayIdentity::claiming(source.ip(), &escaped(&nas_identifier(packet)), nas_address)
+    GatewayIdentity::claiming(source.ip(), &claimed_name(packet), nas_address)
+}
+
+/// What the sender calls itself. It is escaped here, so that the name which people see is the one that a
+/// filter finds.
+pub(super) fn claimed_name(packet: &Packet<'_>) -> SmolStr {
+    GatewayIdentity::stored_name(&escaped(&nas_identifier(packet)))
 }
 
 /// Where a packet has come from.
@@ -76,8 +81,8 @@ pub(super) fn report(
         ..GatewayReport::of(gateway(client, origin.source))
     };
     // Status-Server often carries a text such as "Status Check" in place of the name.
-    if packet.code == Code::AccessRequest {
-        report.name = identity(packet, proof, origin.source).name;
+    if proof.is_protected && packet.code == Code::AccessRequest {
+        report.name = claimed_name(packet);
     }
     report
 }

@@ -230,7 +230,7 @@ impl RadiusHandler {
 
     /// `destination`, if it is one of the node's virtual IP addresses.
     pub(super) fn as_virtual(&self, destination: IpAddr) -> Option<IpAddr> {
-        Some(destination.to_canonical()).filter(|it| self.virtual_addresses.contains(it))
+        self.virtual_addresses.iter().copied().find(|it| *it == destination.to_canonical())
     }
 
     /// Notes that `balancer` checks this node, and so would send gateways here.
@@ -450,8 +450,7 @@ impl RadiusHandler {
             gateway::first_request(packet, id, client, origin.source)
         };
         let begins_sign_in = packet.first(AttributeType::STATE).is_none();
-        let event = if !proof.is_protected && !shared_address::proves_secret(packet, &proof.secret)
-        {
+        let event = if !proof.is_certain {
             TrafficEvent::Unproven
         } else if begins_sign_in {
             TrafficEvent::Heard
@@ -585,7 +584,7 @@ impl RadiusHandler {
                     if !proof.is_protected && code_of(&outcome) != Code::AccessReject {
                         let report = gateway::report(&packet, &client, &proof, origin);
                         self.observations.gateways.requests.note(report);
-                        if !shared_address::proves_secret(&packet, &proof.secret) {
+                        if !proof.is_certain {
                             self.observations.gateways.traffic.note(sender, TrafficEvent::Heard);
                         }
                     }

@@ -7,6 +7,7 @@
 //! What a client demands of its requests plays no part here. Otherwise a request that lacks a
 //! signature would go to whichever client does without one.
 
+use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::sync::Arc;
 
@@ -74,9 +75,12 @@ pub(super) fn choose(
 }
 
 /// The name that the gateway gives itself, or an empty one. Some gateways pad it.
-pub(super) fn nas_identifier(packet: &Packet<'_>) -> String {
-    let sent = text::sent(packet.first(AttributeType::NAS_IDENTIFIER).unwrap_or_default());
-    sent.trim_matches(['\0', ' ']).to_owned()
+pub(super) fn nas_identifier<'a>(packet: &'a Packet<'_>) -> Cow<'a, str> {
+    let mut name = packet.first(AttributeType::NAS_IDENTIFIER).unwrap_or_default();
+    while let [b'\0' | b' ', rest @ ..] | [rest @ .., b'\0' | b' '] = name {
+        name = rest;
+    }
+    text::sent(name)
 }
 
 /// Whether `packet` was certainly made with `secret`.

@@ -52,7 +52,8 @@ pub(super) fn request(
 ) -> Option<Request> {
     // A request with EAP is dropped unless it is signed, or has come over TLS.
     let (secret, connection) = (client.secret.clone(), [0; 16]);
-    let proof = SenderProof { secret, is_signed: true, is_protected: true, connection };
+    let proof =
+        SenderProof { secret, is_signed: true, is_protected: true, is_certain: true, connection };
     let mut request = read_request(&round.packet, client, &proof, round.source, logins)?;
     let mut relayed = user_name(&claim.sent_name)?;
     relayed.extend_from_slice(&relay::only(&relay::take_request(&round.packet), is_description));
