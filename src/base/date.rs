@@ -6,12 +6,12 @@
 use std::ops::RangeInclusive;
 
 use chrono::{Days, Month, NaiveDate};
-use watchword_core::time::{DAY_MS, Timestamp};
+use watchword_core::time::{DAY_MS, MINUTE_MS, Timestamp};
 
 use crate::clock;
 
 /// The durations that an [`End`] can have. Anything longer is better said by a date.
-const DURATION_MS: RangeInclusive<u64> = 60_000..=3_660 * DAY_MS;
+const DURATION_MS: RangeInclusive<u64> = MINUTE_MS..=3_660 * DAY_MS;
 
 const WEEKDAYS: &str = "monday tuesday wednesday thursday friday saturday sunday";
 

@@ -13,7 +13,7 @@ use crate::{AlertCode, GatewayResultView, listed};
 /// The gateways that a sentence names. It counts the others.
 const NAMED_MAX: usize = 5;
 
-/// What an administrator must know who blocks a gateway.
+/// What a block does not protect against.
 pub const GATEWAY_BLOCK_ADVICE: &str = "A block covers every device at this IP address, and no other address. \
     Anyone who has the gateway can read its shared secret or certificate and send from another address, \
     so replace that too.";

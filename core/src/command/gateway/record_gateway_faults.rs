@@ -15,7 +15,9 @@ impl Apply for RecordGatewayFaults {
     fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
         let coverage = &mut state.gateways.coverage;
         for (gateway, fault) in &self.faults {
-            if let Some(fault) = fault.as_ref().filter(|_| coverage.has(*gateway)) {
+            if let Some(fault) = fault
+                && coverage.has(*gateway)
+            {
                 coverage.faults.insert(*gateway, fault.clone());
             } else {
                 coverage.faults.remove(gateway);

@@ -9,13 +9,12 @@ use watchword_core::command::{
 };
 use watchword_core::id::PolicyId;
 use watchword_core::login::access::old_server::OldServer;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{HOUR_MS, Timestamp};
 use watchword_core::{Applied, State};
 
 use crate::access::revocation::root;
 use crate::common::*;
 
-const HOUR_MS: u64 = 3_600_000;
 const REMOTE: PolicyId = PolicyId([1; 16]);
 
 fn running_ahead() -> Replica {

@@ -67,8 +67,10 @@ pub(super) fn gateway_at(client: ClientId, address: &str) -> Option<RadiusGatewa
 
 fn not_an_address(state: &State, client: ClientId, text: &str) -> String {
     let coverage = &state.gateways().coverage;
-    let is_named = |it: &RadiusGateway| coverage.name(*it).eq_ignore_ascii_case(text.trim());
-    let named = coverage.of_client(client).find(is_named).filter(|_| !text.trim().is_empty());
+    let name = text.trim();
+    let named = coverage
+        .of_client(client)
+        .find(|&it| !name.is_empty() && coverage.name(it).eq_ignore_ascii_case(name));
     let seen = named.map(|it| format!(" (this name was seen at {})", it.address));
     format!(
         "{text:?} is not an IP address; a gateway chooses its own name, so only its IP address \

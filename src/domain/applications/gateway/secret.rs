@@ -35,7 +35,7 @@ impl Lagging {
         lagging
     }
 
-    /// They in sentences. `None`: there are none.
+    /// Sentences that name them. `None`: there are none.
     pub(crate) fn warning(&self) -> Option<String> {
         SecretSender::warning(&self.previous, &self.unconfirmed)
     }

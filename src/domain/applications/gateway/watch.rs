@@ -20,7 +20,6 @@ use watchword_core::state::State;
 use watchword_core::time::{HOUR_MS, Timestamp};
 
 use super::fault_alert::OpenAlerts;
-pub use super::fault_alert::describe;
 
 /// How long a node may take for its report, besides the round trips.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(5);

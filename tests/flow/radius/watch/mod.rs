@@ -11,6 +11,7 @@ use watchword_auth::TrafficReport;
 use watchword_base::clock;
 use watchword_core::client::Requirement;
 use watchword_core::command::LearnGatewayHabits;
+use watchword_core::time::HOUR_MS;
 use watchword_radius::attribute::AttributeType;
 
 use crate::harness::{
@@ -124,7 +125,6 @@ async fn is_diagnosed(at: &Scene, gateway: &Concentrator, code: api::CauseCode) 
 
 /// Gives all gateways the habits that some busy weeks would, for the hours around now.
 async fn make_usually_busy(at: &Scene) {
-    const HOUR_MS: u64 = 60 * 60_000;
     let first = at.run(async |_| clock::now()).await.minus_ms(HOUR_MS);
     let levels: Vec<_> =
         at.look(|state| state.gateways().coverage.all().map(|it| (it, 200)).collect());
