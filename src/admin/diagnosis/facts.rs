@@ -4,7 +4,7 @@ use std::fmt;
 
 use watchword_admin_kit::Result;
 use watchword_api::{self as api, Permission, ReasonCode};
-use watchword_auth::{ClusterTraffic, DropRun, TrafficReport};
+use watchword_auth::{ClusterTraffic, TrafficReport};
 use watchword_core::access::actor::Actor;
 use watchword_core::access::role::UserScope;
 use watchword_core::id::{ClientId, UserId};
@@ -43,9 +43,9 @@ impl Period {
         (minutes < self.minutes).then_some(minutes)
     }
 
-    /// How many requests of `run` were dropped in it.
-    pub(super) fn drops_of(self, run: &DropRun) -> u64 {
-        let within = run.minutes.iter().filter(|(minute, _)| self.has_minute(*minute));
+    /// The sum of the counts of those `minutes` that it includes.
+    pub(super) fn count(self, minutes: &[(u32, u32)]) -> u64 {
+        let within = minutes.iter().filter(|(minute, _)| self.has_minute(*minute));
         within.map(|(_, count)| u64::from(*count)).sum()
     }
 }

@@ -68,7 +68,7 @@ impl Subject {
             name: escaped(&self.name).into_owned(),
             exists: self.user.is_some(),
             sign_ins: self.sign_ins(facts).into_iter().take(SIGN_INS_MAX).map(view).collect(),
-            dropped: self.drops(facts).iter().map(|it| u64::from(it.count)).sum(),
+            dropped: self.drops(facts).iter().map(|it| facts.period.count(&it.minutes)).sum(),
         }
     }
 

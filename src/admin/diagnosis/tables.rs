@@ -87,7 +87,7 @@ fn add_drops(
     let mut dropped = BTreeMap::<RadiusGateway, u64>::new();
     for run in facts.traffic.drops.values().flatten() {
         if let Some(gateway) = senders.get(&run.address) {
-            *dropped.entry(*gateway).or_default() += facts.period.drops_of(run);
+            *dropped.entry(*gateway).or_default() += facts.period.count(&run.minutes);
         }
     }
     for (gateway, count) in dropped {
@@ -166,7 +166,7 @@ fn nodes(facts: &Facts<'_>, senders: &BTreeMap<IpAddr, RadiusGateway>) -> Vec<No
     let counts = |report: &TrafficReport| {
         let counts = sum(report.gateways.iter().map(|it| counts_of(facts.period, it)));
         let drops = report.drops.iter().filter(|run| senders.contains_key(&run.address));
-        let dropped: u64 = drops.map(|run| facts.period.drops_of(run)).sum();
+        let dropped: u64 = drops.map(|run| facts.period.count(&run.minutes)).sum();
         RequestCounts { unanswered: counts.unanswered.max(dropped), ..counts }
     };
     let all = facts.state.nodes().full().map(|(node, _)| {
@@ -190,9 +190,10 @@ pub(super) fn reasons(facts: &Facts<'_>) -> Vec<ReasonTally> {
     let mut drops = BTreeMap::<&str, u64>::new();
     if facts.reader.sees_everybody {
         for run in facts.traffic.drops.values().flatten() {
-            *drops.entry(&run.cause).or_default() += facts.period.drops_of(run);
+            *drops.entry(&run.cause).or_default() += facts.period.count(&run.minutes);
         }
-        drops.insert("unlisted", facts.nodes.traffic.iter().map(|it| it.unlisted_drops).sum());
+        let unlisted = facts.nodes.traffic.iter().map(|it| facts.period.count(&it.unlisted_drops));
+        drops.insert("unlisted", unlisted.sum());
     }
     let denials = denials.into_iter().map(|(code, count)| ReasonTally {
         code: code.to_string(),

@@ -6,6 +6,7 @@ mod account;
 mod directory;
 mod gateway;
 mod node;
+mod path;
 mod policy;
 mod provider;
 mod sync;

@@ -13,6 +13,7 @@ use watchword_domain_applications::gateway::fault_alert::next_step;
 
 use super::account::{closed_account, resync_advice, unknown_user};
 use super::directory::plan_coverage;
+use super::path::is_on_path;
 use crate::diagnosis::cause::{Cause, Effect};
 use crate::diagnosis::facts::{Facts, SignIn};
 use crate::diagnosis::spelling::is_mistyped;
@@ -105,7 +106,12 @@ impl Inquiry<'_> {
         let view = attempt::view(facts.state, (latest.number, latest.attempt), false, None);
         let reason = latest.code().label();
         let time = &view.time;
-        let detail = format!("The sign-in of {name} at {time} failed for this reason");
+        let detail = if media_of(latest.code()).is_empty() {
+            format!("The sign-in of {name} at {time} failed for this reason")
+        } else {
+            // The record names neither the method nor the provider.
+            format!("This may be why the sign-in of {name} failed at {time}: {reason}")
+        };
         if self.blame(|cause| explains(facts, cause, latest), &detail) {
             return;
         }
@@ -132,26 +138,25 @@ impl Inquiry<'_> {
     /// A gateway sends a dropped request again. So drops before the latest sign-in are over, unless
     /// their gateway still fails. True if a general cause has struck since that sign-in.
     fn check_drops(&mut self, drops: &[&DroppedCaller], latest: Option<&SignIn<'_>>) -> bool {
+        let facts = self.facts;
         let mut has_struck = false;
         let name = &self.subject.name;
         let mut unexplained = Vec::new();
         let mut counts = BTreeMap::<IpAddr, u64>::new();
         for drop in drops {
-            *counts.entry(drop.address).or_default() += u64::from(drop.count);
+            *counts.entry(drop.address).or_default() += facts.period.count(&drop.minutes);
         }
         for drop in drops {
             let count = counts.get(&drop.address).copied().unwrap_or_default();
             let detail = format!("This includes {} for {name}", counted(count, "request"));
             let is_over = latest.is_some_and(|it| it.time() >= drop.last);
-            let is_outage = |cause: &Cause| {
-                drop.cause == "undecided"
-                    && matches!(cause.effect, Effect::Cluster | Effect::Directory(_))
-            };
             let is_of_gateway = self.blame(|cause| cause.effect.drops_from(drop.address), &detail);
             if is_over {
                 continue;
             }
-            if is_of_gateway || self.blame(is_outage, &detail) {
+            // The record does not say what the request has waited for.
+            let guess = format!("This may be why a request for {name} was not decided");
+            if is_of_gateway || self.blame(|cause| explains_drop(facts, cause, drop), &guess) {
                 has_struck = true;
             } else {
                 unexplained.push(*drop);
@@ -167,7 +172,7 @@ impl Inquiry<'_> {
             drop_label(&last.cause)
         );
         let cause = Cause::new(CauseCode::UserRequestsDropped, name, &text);
-        self.own.push(cause.with_detail(drop_advice(self.facts, last)));
+        self.own.push(cause.with_detail(drop_advice(facts, last)));
         has_struck
     }
 
@@ -238,20 +243,41 @@ fn drop_advice(facts: &Facts<'_>, drop: &DroppedCaller) -> &'static str {
 
 /// Whether the failure of `sign_in` is a consequence of `cause`.
 fn explains(facts: &Facts<'_>, cause: &Cause, sign_in: &SignIn<'_>) -> bool {
-    let client = facts.state.client(sign_in.client);
+    let is_needed = is_on_path(facts.state, &cause.effect, sign_in.client, sign_in.attempt.user);
     match (&cause.effect, sign_in.code()) {
-        (Effect::Cluster, ReasonCode::ClusterUnavailable)
-        | (Effect::Delivery(Medium::Push), ReasonCode::NoResponse)
-        | (Effect::Delivery(Medium::Text | Medium::Call), ReasonCode::DeliveryFailed)
-        | (Effect::Delivery(Medium::Text), ReasonCode::SmsUndelivered) => true,
-        (Effect::Directory(id), ReasonCode::DirectoryUnavailable) => {
-            client.is_some_and(|client| client.policy.asks(*id))
-        }
+        (Effect::Cluster, ReasonCode::ClusterUnavailable) => true,
+        (Effect::Delivery(medium), reason) => is_needed && media_of(reason).contains(medium),
+        (Effect::Directory(_), ReasonCode::DirectoryUnavailable) => is_needed,
         (Effect::SignIns(numbers), _) => numbers.contains(&sign_in.number),
         (effect, ReasonCode::GatewayBlocked | ReasonCode::ApplicationRemoved) => {
             sign_in.attempt.gateway.as_ref().is_some_and(|it| effect.drops_from(it.address))
         }
         _ => false,
+    }
+}
+
+/// Whether `cause` can have kept the requests of `drop` from being decided.
+fn explains_drop(facts: &Facts<'_>, cause: &Cause, drop: &DroppedCaller) -> bool {
+    if drop.cause != "undecided" {
+        return false;
+    }
+    let mut senders = facts.traffic.gateways.keys().filter(|it| it.address == drop.address);
+    match cause.effect {
+        Effect::Cluster => true,
+        Effect::Directory(_) => {
+            senders.any(|it| is_on_path(facts.state, &cause.effect, it.client, drop.user))
+        }
+        _ => false,
+    }
+}
+
+/// The kinds of message whose loss ends a sign-in with `reason`.
+fn media_of(reason: ReasonCode) -> &'static [Medium] {
+    match reason {
+        ReasonCode::NoResponse => &[Medium::Push],
+        ReasonCode::DeliveryFailed => &[Medium::Text, Medium::Call],
+        ReasonCode::SmsUndelivered => &[Medium::Text],
+        _ => &[],
     }
 }
 

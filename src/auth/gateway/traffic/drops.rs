@@ -86,8 +86,8 @@ pub struct DroppedCaller {
     pub address: IpAddr,
     /// See [`DropRun::cause`].
     pub cause: SmolStr,
-    /// How many there were.
-    pub count: u32,
+    /// See [`DropRun::minutes`].
+    pub minutes: Vec<(u32, u32)>,
     /// The time of the latest.
     pub last: Timestamp,
 }
@@ -131,11 +131,11 @@ impl Drops {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(new) if has_room => {
                 let cause = SmolStr::new_static(cause);
-                new.insert(DroppedCaller { name, user, address, cause, count: 0, last: now })
+                new.insert(DroppedCaller { name, user, address, cause, minutes: Vec::new(), last: now })
             }
             Entry::Vacant(_) => return,
         };
-        caller.count = caller.count.saturating_add(1);
+        add_count(&mut caller.minutes, minute_of(now), 1);
         caller.last = now;
     }
 
@@ -183,8 +183,8 @@ impl Drops {
         tables.into_iter().flat_map(BTreeMap::values).cloned().collect()
     }
 
-    pub(super) fn unlisted(&self) -> u64 {
-        total(&self.unlisted)
+    pub(super) fn unlisted(&self) -> Vec<(u32, u32)> {
+        self.unlisted.clone()
     }
 
     pub(super) fn forget_callers(&mut self) {
@@ -203,7 +203,10 @@ impl Drops {
         });
         self.of_strangers.retain(|_, run| !run.minutes.is_empty());
         for callers in self.caller_tables() {
-            callers.retain(|_, caller| minute_of(caller.last) >= first);
+            callers.retain(|_, caller| {
+                caller.minutes.retain(|(minute, _)| *minute >= first);
+                !caller.minutes.is_empty()
+            });
         }
         self.unlisted.retain(|(minute, _)| *minute >= first);
     }
@@ -216,7 +219,7 @@ impl Drops {
 impl DropRun {
     /// The drops of the recent minutes.
     pub fn count(&self) -> u64 {
-        total(&self.minutes)
+        self.minutes.iter().map(|(_, count)| u64::from(*count)).sum()
     }
 
     /// Adds the run of another node.
@@ -234,14 +237,20 @@ impl DropRun {
     }
 }
 
+impl DroppedCaller {
+    /// Adds the drops at another node.
+    pub(super) fn add(&mut self, other: &Self) {
+        self.last = self.last.max(other.last);
+        for &(minute, count) in &other.minutes {
+            add_count(&mut self.minutes, minute, count);
+        }
+    }
+}
+
 fn add_count(minutes: &mut Vec<(u32, u32)>, minute: u32, count: u32) {
     let place = minutes.partition_point(|(known, _)| *known < minute);
     match minutes.get_mut(place) {
         Some((known, sum)) if *known == minute => *sum = sum.saturating_add(count),
         _ => minutes.insert(place, (minute, count)),
     }
-}
-
-fn total(minutes: &[(u32, u32)]) -> u64 {
-    minutes.iter().map(|(_, count)| u64::from(*count)).sum()
 }

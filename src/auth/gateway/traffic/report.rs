@@ -39,8 +39,8 @@ pub struct TrafficReport {
     pub drops: Vec<DropRun>,
     /// The usernames in them.
     pub callers: Vec<DroppedCaller>,
-    /// How many drops of the last minutes have found no room.
-    pub unlisted_drops: u64,
+    /// The recent minutes since 1970, each with the drops that have found no room.
+    pub unlisted_drops: Vec<(u32, u32)>,
 }
 
 /// How a report names a gateway. Types of the state derive no layout.
@@ -102,7 +102,7 @@ impl ClusterTraffic {
     /// The sum of `reports`. A node whose clock is far from `now` counts as one that has not answered.
     pub fn merge(reports: &[TrafficReport], now: Timestamp) -> Self {
         let mut sum = Self { now, ..Self::default() };
-        let mut callers = BTreeMap::new();
+        let mut callers = BTreeMap::<_, DroppedCaller>::new();
         for report in reports.iter().filter(|it| it.now.0.abs_diff(now.0) <= MINUTE_MS) {
             sum.listening.insert(report.node, report.since);
             for traffic in &report.gateways {
@@ -119,11 +119,10 @@ impl ClusterTraffic {
                 }
             }
             for caller in &report.callers {
-                let known = callers
-                    .entry((&caller.name, caller.address, &caller.cause))
-                    .or_insert_with(|| DroppedCaller { count: 0, ..caller.clone() });
-                known.count = known.count.saturating_add(caller.count);
-                known.last = known.last.max(caller.last);
+                match callers.entry((&caller.name, caller.address, &caller.cause)) {
+                    Entry::Vacant(new) => _ = new.insert(caller.clone()),
+                    Entry::Occupied(known) => known.into_mut().add(caller),
+                }
             }
         }
         sum.callers = callers.into_values().collect();

@@ -8,10 +8,10 @@ use watchword_core::outage::{OutagePlan, OutageStart};
 use watchword_core::user::device::Contact;
 use watchword_sim::peer::provider::CARRIER;
 
-use super::{NOTHING, PASSWORD, assert_tells, codes, diagnose, diagnose_user};
+use super::{NOTHING, PASSWORD, assert_tells, codes, diagnose, diagnose_user, note_drop};
 use crate::harness::{
-    Accepted, LdapMood, Nas, Placement, Question, Scene, flow, flow_of, flow_of_three,
-    ldap_password, minutes, text,
+    Accepted, LdapMood, Nas, Outcome as _, Placement, Question, Scene, flow, flow_of,
+    flow_of_three, ldap_password, minutes, text,
 };
 
 fn seconds(count: u64) -> Duration {
@@ -90,6 +90,58 @@ fn outage_replaces_an_older_denial_and_says_whom_its_plan_covers() {
         let view = diagnose(&at).await;
         assert_eq!(codes(&view), ["directory_unreachable"]);
         assert_tells(&view, "is active until");
+    });
+}
+
+#[test]
+fn undecided_request_is_blamed_only_on_a_directory_that_its_application_uses() {
+    flow(async |at| {
+        let directory = at.ldap_directory(1).await;
+        gateway(&at).await;
+        at.user("ben").with_password(PASSWORD).await;
+        let wifi = at
+            .client_with("wifi", |policy| {
+                policy.first_factor = text("local");
+                policy.second_factor = text("none");
+            })
+            .await;
+        assert_eq!(wifi.login("ben", PASSWORD).await, Accepted);
+        directory.set_mood(LdapMood::Down);
+        at.wait(seconds(2)).await;
+        note_drop(&at, wifi.address().parse().expect("an address"), "undecided", "ben").await;
+        let view = diagnose_user(&at, "ben").await;
+        assert_eq!(codes(&view), ["user_requests_dropped", "directory_unreachable"]);
+
+        at.edit_client("wifi", |policy| policy.first_factor = text("ad")).await.done();
+        let view = diagnose_user(&at, "ben").await;
+        assert_eq!(codes(&view), ["directory_unreachable"]);
+        assert_tells(&view, "This may be why a request for ben was not decided.");
+    });
+}
+
+#[test]
+fn provider_is_blamed_only_for_users_whose_methods_need_it() {
+    flow(async |at| {
+        at.carrier().await;
+        let vpn = at.client("vpn").await;
+        let users = [
+            ("jo", "+442079460123", Contact::Text, "texts"),
+            ("ben", "+442079460124", Contact::Call, "calls"),
+        ];
+        for (name, number, contact, _) in users {
+            at.user(name).with_password(PASSWORD).await;
+            at.add_phone(name, number, contact).await;
+        }
+        at.cut(CARRIER);
+        for (name, ..) in users {
+            vpn.try_login(name, PASSWORD).await;
+        }
+        at.wait(seconds(15)).await;
+        for (name, _, _, provider) in users {
+            let view = diagnose_user(&at, name).await;
+            assert_eq!(view.causes[0].subject, provider, "{view:?}");
+            assert_tells(&view, &format!("This may be why the sign-in of {name} failed"));
+        }
     });
 }
 

@@ -6,9 +6,11 @@ mod gateways;
 mod speed;
 mod users;
 
+use std::net::IpAddr;
 use std::time::Duration;
 
 use watchword_api::{self as api, DiagnosisQuery, DiagnosisView};
+use watchword_auth::DroppedRequest;
 
 use crate::harness::{Nas, Outcome as _, Question, Scene, text};
 
@@ -53,6 +55,14 @@ async fn staff(at: &Scene, count: usize) -> Vec<String> {
 /// An application with one gateway, which requires only the password.
 async fn application(at: &Scene, name: &str) -> Nas {
     at.client_with(name, |policy| policy.second_factor = text("none")).await
+}
+
+/// Records a dropped request of `user`, as the RADIUS server would.
+async fn note_drop(at: &Scene, address: IpAddr, cause: &'static str, user: &'static str) {
+    let request =
+        DroppedRequest { address, is_of_gateway: false, cause, misconfiguration: None, proof: None };
+    at.run(async move |node| node.logins.observations.gateways.traffic.note_drop(request, user))
+        .await;
 }
 
 async fn send_in_vain(gateway: &Nas, user: &str) {

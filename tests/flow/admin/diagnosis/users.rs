@@ -1,10 +1,12 @@
 //! Why one user cannot sign in, and who may ask.
 
+use std::net::IpAddr;
+
 use watchword_api::{self as api, DiagnosisQuery};
 
 use super::{
-    NOTHING, PASSWORD, application, assert_tells, codes, diagnose, diagnose_user, request,
-    send_in_vain,
+    NOTHING, PASSWORD, application, assert_tells, codes, diagnose, diagnose_user, note_drop,
+    request, send_in_vain,
 };
 use crate::harness::{
     Accepted, Nas, Outcome as _, Rejected, Scene, days, flow, minutes, text, texts,
@@ -173,6 +175,29 @@ fn help_desk_of_one_group_learns_nothing_about_other_users_or_changes() {
         let existing = at.perform_as(&desk, request(Some("ben"))).await.refused();
         let unknown = at.perform_as(&desk, request(Some("nobody"))).await.refused();
         assert_eq!(existing, unknown);
+    });
+}
+
+#[test]
+fn drops_before_the_period_are_not_counted() {
+    flow(async |at| {
+        at.user("jo").await;
+        let sender = |number: u8| IpAddr::from([192, 0, 2, number]);
+        for number in 0..200 {
+            note_drop(&at, sender(number), "unknown_client", "").await;
+        }
+        note_drop(&at, sender(0), "unknown_client", "jo").await;
+        at.pass(minutes(5)).await;
+        note_drop(&at, sender(0), "unknown_client", "jo").await;
+        note_drop(&at, sender(200), "unknown_client", "").await;
+
+        for (period, dropped, unlisted) in [(2, 1, 1), (15, 2, 73)] {
+            let query = DiagnosisQuery { user: text("jo"), minutes: Some(period) };
+            let view = at.perform_on_host(api::Diagnose { query }).await.done();
+            let tally = view.reasons.iter().find(|it| it.code == "unlisted").expect("a full table");
+            assert_eq!(tally.count, unlisted);
+            assert_eq!(view.user.expect("the user").dropped, dropped);
+        }
     });
 }
 

@@ -101,18 +101,17 @@ fn judged(facts: &Facts<'_>) -> Vec<Finding> {
 /// The drops of the period at `address` for this reason.
 fn drops<'a>(facts: &'a Facts<'_>, address: IpAddr, cause: &str) -> Option<&'a DropRun> {
     let runs = facts.traffic.drops.get(&address)?.iter();
-    let runs = runs.filter(|run| run.cause == cause && facts.period.drops_of(run) > 0);
+    let runs = runs.filter(|run| run.cause == cause && facts.period.count(&run.minutes) > 0);
     runs.max_by_key(|run| run.last)
 }
 
 /// A blocked gateway that sends nothing makes no sign-in fail.
 fn blocked(facts: &Facts<'_>) -> Vec<Finding> {
     let finding = |gateway: RadiusGateway| {
-        facts.state.client(gateway.client)?;
         let since = drops(facts, gateway.address, "gateway_blocked")?.first;
         Some(Finding { gateway, fault: Fault::Blocked, since, judged: None })
     };
-    facts.state.gateways().blocks.iter().filter_map(finding).collect()
+    facts.state.blocked_gateways().into_iter().filter_map(finding).collect()
 }
 
 /// Gateways through which users have signed in, and that no application has any more.
@@ -142,7 +141,7 @@ fn limited(facts: &Facts<'_>) -> Vec<Finding> {
             let is_current = facts.period.now.ms_since(run.last) <= LIMIT_AGE_MAX_MS;
             let finding =
                 Finding { gateway, fault: Fault::Limit(cause), since: run.first, judged: None };
-            (is_current && facts.period.drops_of(run) >= LIMIT_DROPS_MIN).then_some(finding)
+            (is_current && facts.period.count(&run.minutes) >= LIMIT_DROPS_MIN).then_some(finding)
         })
     };
     let all = facts.traffic.gateways.keys().copied();
