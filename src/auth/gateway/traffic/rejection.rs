@@ -37,15 +37,26 @@ pub(super) struct Rejections<'a> {
     users: BTreeMap<(IpAddr, &'a str), Vec<&'a DroppedCaller>>,
     /// The latest authentic request from each address with drops. Several applications may share one.
     last_heard: BTreeMap<IpAddr, Option<Timestamp>>,
-    /// The runs from unknown addresses that have proved the secret of each application.
-    strays: BTreeMap<ClientId, Vec<Stray<'a>>>,
+    /// The strays that can be only one gateway, ordered by their latest drop.
+    identified: BTreeMap<RadiusGateway, Vec<Stray<'a>>>,
+    /// The other strays of each application, in the same order.
+    unidentified: BTreeMap<ClientId, Vec<Stray<'a>>>,
+    /// When the newest of those has begun.
+    newest: BTreeMap<ClientId, Timestamp>,
 }
 
+/// A run from an unknown address that has proved the secret of an application.
 struct Stray<'a> {
     run: &'a DropRun,
     name: &'a str,
-    /// The only gateway that it can be.
-    identity: Option<RadiusGateway>,
+}
+
+/// The known gateways of one application.
+#[derive(Default)]
+struct Roster<'a> {
+    by_name: BTreeMap<&'a str, Vec<RadiusGateway>>,
+    /// The longest unheard first.
+    by_last_heard: Vec<(Option<Timestamp>, RadiusGateway)>,
 }
 
 impl<'a> Rejections<'a> {
@@ -54,7 +65,9 @@ impl<'a> Rejections<'a> {
             traffic,
             users: BTreeMap::new(),
             last_heard: BTreeMap::new(),
-            strays: BTreeMap::new(),
+            identified: BTreeMap::new(),
+            unidentified: BTreeMap::new(),
+            newest: BTreeMap::new(),
         };
         for caller in traffic.callers.iter().filter(|it| it.user.is_some()) {
             all.users.entry((caller.address, caller.cause.as_str())).or_default().push(caller);
@@ -65,31 +78,40 @@ impl<'a> Rejections<'a> {
                 *latest = traffic.last_heard(*gateway).max(*latest);
             }
         }
-        for run in traffic.drops.values().flatten().filter(|run| run.count() >= DROPS_MIN) {
-            let Some(proof) = &run.proof else { continue };
-            for &client in &proof.clients {
-                let identity = all.identify(known, client, run, &proof.name);
-                let stray = Stray { run, name: &proof.name, identity };
-                all.strays.entry(client).or_default().push(stray);
-            }
-        }
+        all.add_strays(known);
         all
     }
 
-    /// The gateway of `client` that alone has this `name`, or alone is missing while users try elsewhere.
-    fn identify(
-        &self,
-        known: &[KnownGateway],
-        client: ClientId,
-        run: &DropRun,
-        name: &str,
-    ) -> Option<RadiusGateway> {
-        let gateways = known.iter().filter(|it| it.gateway.client == client);
-        let named = only(gateways.clone().filter(|it| !name.is_empty() && it.name == name));
-        if named.is_some() || self.users_after(run, None) < USERS_MIN {
-            return named;
+    fn add_strays(&mut self, known: &[KnownGateway]) {
+        let traffic = self.traffic;
+        let rosters = rosters(known, traffic);
+        let runs = traffic.drops.values().flatten();
+        let mut runs: Vec<_> = runs.filter(|run| run.count() >= DROPS_MIN).collect();
+        runs.sort_by_key(|run| run.last);
+        for run in runs {
+            let Some(proof) = &run.proof else { continue };
+            for &client in &proof.clients {
+                let stray = Stray { run, name: &proof.name };
+                let identity = rosters.get(&client).and_then(|it| self.identify(it, &stray));
+                if let Some(gateway) = identity {
+                    self.identified.entry(gateway).or_default().push(stray);
+                } else {
+                    self.unidentified.entry(client).or_default().push(stray);
+                    let newest = self.newest.entry(client).or_default();
+                    *newest = run.first.max(*newest);
+                }
+            }
         }
-        only(gateways.filter(|it| self.traffic.last_heard(it.gateway) < Some(run.first)))
+    }
+
+    /// The gateway that alone has the name of `stray`, or alone is missing while users try elsewhere.
+    fn identify(&self, roster: &Roster<'_>, stray: &Stray<'_>) -> Option<RadiusGateway> {
+        if let Some([only]) = roster.by_name.get(stray.name).map(Vec::as_slice) {
+            return Some(*only);
+        }
+        let missing = roster.by_last_heard.partition_point(|it| it.0 < Some(stray.run.first));
+        let (_, gateway) = roster.by_last_heard.first()?;
+        (missing == 1 && self.users_after(stray.run, None) >= USERS_MIN).then_some(*gateway)
     }
 
     /// The newest cause for which requests of `known` are dropped.
@@ -146,13 +168,20 @@ impl<'a> Rejections<'a> {
 
     fn at_new_address(&self, known: &KnownGateway, silence: &Silence) -> Option<Rejection<'a>> {
         let gateway = known.gateway;
-        let strays = self.strays.get(&gateway.client)?.iter().filter(|stray| {
-            stray.identity.is_none_or(|it| it == gateway) && self.has_replaced(stray.run, gateway)
-        });
-        let stray = strays.max_by_key(|stray| (stray.identity.is_some(), stray.run.last))?;
+        let own = self.identified.get(&gateway).and_then(|all| self.replacement(all, gateway));
+        let is_missed = silence.missed() >= SUSPICIOUS;
+        let newest = self.newest.get(&gateway.client).copied();
+        let stray = match own {
+            Some(stray) => stray,
+            None if is_missed || self.traffic.last_heard(gateway) < newest => {
+                self.replacement(self.unidentified.get(&gateway.client)?, gateway)?
+            }
+            // It has worked beside all strays, and is not missed: none of them would be evidence.
+            None => return None,
+        };
         let run = stray.run;
         let heard: u64 = self.traffic.minutes(gateway).iter().map(|it| u64::from(it.heard)).sum();
-        let evidence = if stray.identity.is_some() || silence.missed() >= SUSPICIOUS {
+        let evidence = if own.is_some() || is_missed {
             Certainty::Certain
         } else if heard >= DROPS_MIN
             && (known.name.is_empty() || known.name == stray.name)
@@ -164,6 +193,17 @@ impl<'a> Rejections<'a> {
         };
         let certainty = self.with_time(evidence, run, known, silence);
         Some(Rejection { run, cause: GatewayFaultCause::NewAddress(run.address), certainty })
+    }
+
+    /// The latest of `strays` that has taken the place of `gateway`.
+    fn replacement<'s>(
+        &self,
+        strays: &'s [Stray<'a>],
+        gateway: RadiusGateway,
+    ) -> Option<&'s Stray<'a>> {
+        let heard = self.traffic.last_heard(gateway);
+        let mut later = strays.iter().rev().take_while(|it| Some(it.run.last) > heard);
+        later.find(|it| self.has_replaced(it.run, gateway))
     }
 
     /// Whether `run` has taken the place of the authentic requests, and has not run beside them.
@@ -218,7 +258,20 @@ impl<'a> Rejections<'a> {
     }
 }
 
-fn only<'a>(mut gateways: impl Iterator<Item = &'a KnownGateway>) -> Option<RadiusGateway> {
-    let first = gateways.next()?;
-    gateways.next().is_none().then_some(first.gateway)
+fn rosters<'k>(
+    known: &'k [KnownGateway],
+    traffic: &ClusterTraffic,
+) -> BTreeMap<ClientId, Roster<'k>> {
+    let mut rosters = BTreeMap::<ClientId, Roster<'k>>::new();
+    for it in known {
+        let roster = rosters.entry(it.gateway.client).or_default();
+        roster.by_last_heard.push((traffic.last_heard(it.gateway), it.gateway));
+        if !it.name.is_empty() {
+            roster.by_name.entry(it.name.as_str()).or_default().push(it.gateway);
+        }
+    }
+    for roster in rosters.values_mut() {
+        roster.by_last_heard.sort_unstable();
+    }
+    rosters
 }
