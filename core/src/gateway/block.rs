@@ -1,10 +1,11 @@
 //! The gateways that administrators have blocked.
 //!
 //! A block is no part of the application's record. So no edit, file or revert of that record lifts it, and it
-//! outlasts the application, which a revert or a rewind may bring back. It counts at every RADIUS application,
+//! outlasts the application. It counts at every RADIUS application, also at one that is added later,
 //! because the device at the address would otherwise get in wherever another one takes that address over.
 
 use core::net::{IpAddr, Ipv6Addr};
+use std::collections::BTreeSet;
 use std::iter::successors;
 use std::ops::Bound::{Excluded, Unbounded};
 
@@ -45,16 +46,26 @@ impl GatewayBlocks {
         let last = RadiusGateway { client, address: LAST_ADDRESS };
         self.blocked.range((Excluded(last), Unbounded)).next().map(|(it, ())| it.client)
     }
-
-    pub(crate) fn retain_clients(&mut self, stays: impl Fn(ClientId) -> bool) {
-        self.blocked = self.iter().filter(|it| stays(it.client)).map(|it| (it, ())).collect();
-    }
 }
 
 impl State {
     /// Whether RADIUS requests from `address` are dropped.
     pub fn blocks_address(&self, address: IpAddr) -> bool {
-        self.gateways.blocks.at(address).any(|block| self.client(block.client).is_some())
+        self.gateways.blocks.at(address).next().is_some()
+    }
+
+    /// The blocked gateways. Those of a deleted application belong to the ones that have their addresses now.
+    pub fn blocked_gateways(&self) -> BTreeSet<RadiusGateway> {
+        let mut gateways = BTreeSet::new();
+        for block in self.gateways.blocks.iter() {
+            if self.client(block.client).is_some() {
+                gateways.insert(block);
+                continue;
+            }
+            let candidates = self.clients().map(|(client, _)| RadiusGateway { client, ..block });
+            gateways.extend(candidates.filter(|it| self.has_gateway(*it)));
+        }
+        gateways
     }
 
     /// Whether a sign-in for `asker` has come from a blocked gateway. Only RADIUS has gateways.

@@ -34,9 +34,7 @@ fn keep_gateways_blocked(rewind: &mut Rewind) {
             continue;
         }
         rewind.state.gateways.blocks.blocked.insert(gateway, ());
-        if rewind.state.stored_client(gateway.client).is_some() {
-            rewind.withheld.push(Withheld::Gateway(gateway));
-        }
+        rewind.withheld.push(Withheld::Gateway(gateway));
     }
 }
 

@@ -184,6 +184,26 @@ fn block_holds_when_another_application_takes_the_address() {
 }
 
 #[test]
+fn block_holds_and_is_listed_when_its_application_is_deleted_and_added_again() {
+    flow(async |at| {
+        let [_, _, stolen] = switches(&at).await;
+        let addresses = vec![stolen.address().to_owned()];
+        at.perform(block("switches", stolen.address())).await.done();
+        at.perform(api::RemoveApplication { name: "switches".to_owned() }).await.done();
+        let mut body = api::ClientSpec::radius("switches".to_owned(), addresses, SECRET.to_owned());
+        body.policy.second_factor = text("none");
+        at.perform(api::AddApplication { body }).await.done();
+
+        assert!(!is_answered(&stolen).await);
+        let listed = list(&at, api::GatewayQuery::default()).await;
+        let listed: Vec<_> = listed.iter().map(|it| (it.address.as_str(), it.is_blocked)).collect();
+        assert_eq!(listed, [(stolen.address(), true)]);
+        at.perform(unblock("switches", stolen.address())).await.done();
+        sign_in_as(&stolen, "found").await;
+    });
+}
+
+#[test]
 fn block_outlasts_an_applied_file_and_a_restore() {
     flow(async |at| {
         let [stolen, other, _] = switches(&at).await;

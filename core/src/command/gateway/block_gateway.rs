@@ -26,10 +26,6 @@ impl Apply for BlockGateway {
         client.ok_or(Refusal::ClientUnknown)?;
         let mut blocks = state.gateways.blocks.clone();
         blocks.blocked.insert(gateway, ());
-        // Nobody can lift the blocks of deleted applications, so they must not fill the table.
-        if blocks.blocked.len() > GATEWAY_BLOCKS_MAX {
-            blocks.retain_clients(|id| state.stored_client(id).is_some());
-        }
         check_count(blocks.blocked.len(), GATEWAY_BLOCKS_MAX, Countable::BlockedGateways)?;
         state.gateways.blocks = blocks;
         Ok(())

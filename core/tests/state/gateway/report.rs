@@ -179,6 +179,7 @@ proptest! {
                 2 => done(&mut replica, ForgetGateway(gateway(300))),
                 3 => {
                     done(&mut replica, RemoveClient { client: client_id(1) });
+                    prop_assert!(replica.state.blocks_address(gateway(300).address));
                     done(&mut replica, AddClient(vpn("10.0.0.0/8")));
                 }
                 4 => {

@@ -159,8 +159,7 @@ fn fault_domains(state: &State) -> Vec<FaultDomain> {
 fn listed(state: &State, now: Timestamp) -> BTreeSet<RadiusGateway> {
     let gateways = state.gateways();
     let lagging = gateways.coverage.all().filter(|&it| state.may_need_previous_secret(it, now));
-    let blocked = gateways.blocks.iter().filter(|it| state.client(it.client).is_some());
-    state.active_gateways(now).chain(lagging).chain(blocked).collect()
+    state.active_gateways(now).chain(lagging).chain(state.blocked_gateways()).collect()
 }
 
 fn matches(state: &State, gateway: RadiusGateway, query: &GatewayQuery, now: Timestamp) -> bool {
