@@ -86,7 +86,13 @@ impl RadsecSession {
             return Ok(SenderProof { is_protected: true, is_certain: true, ..proof });
         }
         let (secret, connection) = (self.secret.clone(), self.mark);
-        Ok(SenderProof { secret, is_signed: true, is_protected: true, is_certain: true, connection })
+        Ok(SenderProof {
+            secret,
+            is_signed: true,
+            is_protected: true,
+            is_certain: true,
+            connection,
+        })
     }
 }
 

@@ -131,7 +131,14 @@ impl Drops {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(new) if has_room => {
                 let cause = SmolStr::new_static(cause);
-                new.insert(DroppedCaller { name, user, address, cause, minutes: Vec::new(), last: now })
+                new.insert(DroppedCaller {
+                    name,
+                    user,
+                    address,
+                    cause,
+                    minutes: Vec::new(),
+                    last: now,
+                })
             }
             Entry::Vacant(_) => return,
         };

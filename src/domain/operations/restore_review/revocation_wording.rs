@@ -52,7 +52,7 @@ fn wording(state: &State, item: &Withheld) -> Wording {
         }
         Withheld::Gateway(gateway) => {
             let name = format!("{} ({})", client_name(state, gateway.client), gateway.address);
-            of(Kind::BlockedGateway, &name, "Gateway blocked")
+            of(Kind::BlockedGateway, name.trim_start(), "Gateway blocked")
         }
         Withheld::User(user, loss) => {
             let (kind, change) = user_wording(state, loss);

@@ -59,8 +59,13 @@ async fn application(at: &Scene, name: &str) -> Nas {
 
 /// Records a dropped request of `user`, as the RADIUS server would.
 async fn note_drop(at: &Scene, address: IpAddr, cause: &'static str, user: &'static str) {
-    let request =
-        DroppedRequest { address, is_of_gateway: false, cause, misconfiguration: None, proof: None };
+    let request = DroppedRequest {
+        address,
+        is_of_gateway: false,
+        cause,
+        misconfiguration: None,
+        proof: None,
+    };
     at.run(async move |node| node.logins.observations.gateways.traffic.note_drop(request, user))
         .await;
 }
