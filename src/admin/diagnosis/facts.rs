@@ -122,6 +122,13 @@ impl<'a> Facts<'a> {
         Self { state, reader, period, nodes, traffic, changes, sign_ins }
     }
 
+    /// Whether the period may have had more sign-ins than the state keeps.
+    pub(super) fn lacks_earlier_sign_ins(&self) -> bool {
+        let attempts = self.state.attempts();
+        let first = attempts.first();
+        first > 0 && attempts.get(first).is_some_and(|oldest| oldest.time >= self.period.since)
+    }
+
     /// Whether the reader has `permission` for anybody.
     pub(super) fn permits(&self, permission: Permission) -> bool {
         self.state.check_some(&self.reader.actor, permission).is_ok()

@@ -80,8 +80,9 @@ fn summary(facts: &Facts<'_>, causes: &[Cause]) -> String {
         0 => String::new(),
         count => format!(", but {} did not report", counted(count, "node")),
     };
+    let scope = if facts.lacks_earlier_sign_ins() { ", counting only the latest" } else { "" };
     format!(
-        "Nothing stands out in {}{gap}: {} allowed, {} failed.",
+        "Nothing stands out in {}{gap}: {} allowed, {} failed{scope}.",
         facts.period,
         counted(allowed, "sign-in"),
         facts.sign_ins.len() - allowed,
